@@ -22,6 +22,7 @@ struct misspelt {
         uint8_t found;    /* see per_lint.h */
         size_t n_lacking; /* messages since `found` last grew */
         bool names_meant; /* `note` names the field that was probably meant */
+        bool is_needed;   /* a message without the field was of the kind that the filter is about */
         char note[768];
     } per;
 };

@@ -43,12 +43,9 @@ static bool load(const struct cli *cli, struct content *content) {
 
 static void print_config_note(void *user, const struct config_note *note) {
     (void)user;
-    if (note->is_warning) {
-        complain("warning: %s \"%s\" on %s: %s (--publisher checks the file with that setting)",
-                 note->kind, note->name, note->topic, note->text);
-    } else {
-        complain("note: %s \"%s\" on %s: %s", note->kind, note->name, note->topic, note->text);
-    }
+    complain("%s: %s \"%s\" on %s: %s%s", note->is_warning ? "warning" : "note", note->kind,
+             note->name, note->topic, note->text,
+             note->is_about_publisher ? " (--publisher checks the file with that setting)" : "");
 }
 
 static void print_summary(const struct content *content) {

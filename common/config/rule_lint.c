@@ -11,6 +11,7 @@
 /* About one rule. */
 struct notes {
     json_t *list;
+    json_t *warnings;
     struct sf_message *empty;
     const struct rule *rule;
     const char *part; /* "read" or "write" */
@@ -117,6 +118,11 @@ static void pass_on(void *user, const char *text, size_t bytes) {
     entry_note(notes->list, "\"%s\": %.*s", notes->part, (int)bytes, text);
 }
 
+static void warn(void *user, const char *text, size_t bytes) {
+    const struct notes *notes = user;
+    entry_note(notes->warnings, "\"%s\" may allow or deny too much: %.*s", notes->part, (int)bytes, text);
+}
+
 /* Note two wrong ways to name the client: username = 'staff' reads a User Property, and owner = '%u' compares with
  * plain text. */
 static void note_client(const struct notes *notes, const struct sf_filter *filter) {
@@ -149,7 +155,8 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     }
     bool is_write = strcmp(part, "write") == 0; /* by name: equal "read" and "write" are one filter object */
     notes->part = part;
-    sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
+    sf_rule_write_notes(filter, (struct sf_text){json_string_value(source), json_string_length(source)}, pass_on, warn,
+                        notes);
     note_client(notes, filter);
     if (needs_username(filter)) {
         entry_note(notes->list, "clients without a user name can %s nothing there", is_write ? "publish" : "read");
@@ -158,13 +165,16 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     }
 }
 
-json_t *rule_lint(const struct rule *rule, struct sf_message *empty) {
-    struct notes notes = {.empty = empty, .rule = rule, .list = json_array()};
+void rule_lint(struct rule *rule, struct sf_message *empty) {
+    struct notes notes = {.empty = empty, .rule = rule, .list = json_array(), .warnings = json_array()};
     const char *sent = json_string_value(json_object_get(rule->source, "topic"));
     rule_lint_topic(notes.list, sent, rule->topic, "\"read\" or \"write\"", "this rule protects none of them");
     note_part(&notes, "read", rule->read);
     note_part(&notes, "write", rule->write);
-    return notes.list;
+    rule->notes = notes.warnings;
+    rule->n_constant = json_array_size(notes.warnings);
+    (void)json_array_extend(rule->notes, notes.list);
+    json_decref(notes.list);
 }
 
 /* ---- formats ---- */
@@ -307,11 +317,15 @@ bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR
 
 /* ---- all notes of a file ---- */
 
-static void visit_notes(struct config_note note, const json_t *list, size_t n_warnings, config_note_fn *visit,
+/* `rule` is NULL for other entries, which have no warnings. */
+static void visit_notes(struct config_note note, const json_t *list, const struct rule *rule, config_note_fn *visit,
                         void *user) {
     for (size_t i = 0; i < json_array_size(list); i++) {
         note.text = json_string_value(json_array_get(list, i));
-        note.is_warning = i + n_warnings >= json_array_size(list);
+        if (rule != NULL) {
+            note.is_about_publisher = i + rule->n_warnings >= json_array_size(list);
+            note.is_warning = note.is_about_publisher || i < rule->n_constant;
+        }
         visit(user, &note);
     }
 }
@@ -320,19 +334,19 @@ void rule_lint_visit(const struct rules *rules, const struct default_filters *de
                      void *user) {
     for (const struct rule *rule = rules->list; rule < rules->list + rules->n; rule++) {
         const struct config_note note = {.kind = "rule", .name = rule->name, .topic = rule->topic};
-        visit_notes(note, rule->notes, rule->n_warnings, visit, user);
+        visit_notes(note, rule->notes, rule, visit, user);
     }
     for (size_t i = 0; i < default_filters->n; i++) {
         const struct default_filter *entry = &default_filters->list[i];
         const struct config_note note = {.kind = "subscription", .name = entry->name, .topic = entry->topic};
-        visit_notes(note, entry->notes, 0, visit, user);
+        visit_notes(note, entry->notes, NULL, visit, user);
     }
     for (size_t i = 0; i < rules->formats.n; i++) {
         const struct config_note note = {
             .kind = "format", .name = FORMAT_SPARKPLUG, .topic = rules->formats.filters[i]};
         json_t *list = json_array();
         note_habits(list, note.topic, "none of them is decoded");
-        visit_notes(note, list, 0, visit, user);
+        visit_notes(note, list, NULL, visit, user);
         json_decref(list);
     }
 }

@@ -7,9 +7,9 @@
 #include "common/config/default_filters.h"
 #include "common/config/rules.h"
 
-/* The notes about one rule: sentences without a full stop. New; an empty list if there are
- * none. NULL: out of memory. `empty` is a message of the rule's schema, without content. */
-json_t *rule_lint(const struct rule *rule, struct sf_message *empty) __attribute__((warn_unused_result));
+/* Give a rule its `notes`: sentences without a full stop. They stay NULL if memory runs out.
+ * `empty` is a message of the rule's schema, without content. */
+void rule_lint(struct rule *rule, struct sf_message *empty);
 
 /* Add a note to each rule that reads Sparkplug metrics on topics that `formats` (NULL: none) lack. */
 void rule_lint_formats(struct rules *rules, const struct format_topics *formats);
@@ -33,7 +33,8 @@ struct config_note {
     const char *name;
     const char *topic;
     const char *text;
-    bool is_warning;
+    bool is_warning;         /* the rule may allow too much */
+    bool is_about_publisher; /* it is a warning that plugin_opt_publisher is off */
 };
 
 typedef void config_note_fn(void *user, const struct config_note *note);

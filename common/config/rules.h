@@ -39,7 +39,8 @@ struct rule {
     bool write_needs_payload;
     bool write_needs_username;
     json_t *notes;     /* for its author: a list of sentences (rule_lint.h) */
-    size_t n_warnings; /* this many notes at the end say that it may allow too much */
+    size_t n_constant; /* this many notes at the start warn of a condition that is constant by mistake */
+    size_t n_warnings; /* this many notes at the end warn that plugin_opt_publisher is off */
 };
 
 /* The rules of one file. They never change; if the file changes, it is read into a new struct. */

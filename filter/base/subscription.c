@@ -239,6 +239,16 @@ static bool cuts_value(struct sf_text text, size_t slash) {
     return false;
 }
 
+/* Whether a topic has a < or > at `at` that is not part of an arrow, as in a->b or a<-b. */
+static bool has_comparison_at(struct sf_text topic, size_t at) {
+    const struct sf_text rest = {topic.data + at, topic.bytes - at};
+    if (rest.data[0] == '>') {
+        return at == 0 || topic.data[at - 1] != '-';
+    }
+    return rest.data[0] == '<' &&
+           (rest.bytes < 3 || rest.data[1] != '-' || sf_is_digit(rest.data[2]));
+}
+
 /* Whether a topic filter has signs of an expression. An = or & alone is also common in topics. */
 static bool continues_expression(struct sf_text topic, bool is_refused) {
     bool has_clause = false;
@@ -246,7 +256,7 @@ static bool continues_expression(struct sf_text topic, bool is_refused) {
         const char c = topic.data[i];
         const bool is_spaced = i > 0 && topic.data[i - 1] == ' ';
         has_clause = c == '&' || (has_clause && c != '/');
-        if (c == '<' || c == '>' || (c == '=' && is_spaced) ||
+        if (has_comparison_at(topic, i) || (c == '=' && is_spaced) ||
             (has_clause && (c == '=' || c == ':')) ||
             (is_refused && (c == '\'' || c == '"' || c == ')'))) {
             return true;

@@ -127,16 +127,17 @@ static bool can_be_copied(const struct sf_advice *advice, struct sf_text text) {
 }
 
 void sf_advice_write(struct sf_advice *advice, struct sf_node *root, const struct sf_notes *notes) {
-    static const char joint[] = "; write ";
+    const char *proviso = advice->proviso == NULL ? "" : advice->proviso;
     const struct sf_buffer *why = &advice->why;
     struct sf_buffer better = {.arena = why->arena};
     if (why->bytes == 0 || why->failed) {
         return;
     }
     write_filter(&better, advice, root);
-    const bool is_offered = !advice->is_incomplete && !better.failed &&
-                            why->bytes + sizeof joint + better.bytes <= SF_NOTE_BYTES &&
-                            can_be_copied(advice, sf_buffer_text(&better));
-    sf_note(notes, is_offered ? "%.*s%s%.*s" : "%.*s", (int)why->bytes, why->data, joint,
+    const bool is_offered =
+        !advice->is_incomplete && !better.failed &&
+        why->bytes + sizeof "; write " + strlen(proviso) + better.bytes <= SF_NOTE_BYTES &&
+        can_be_copied(advice, sf_buffer_text(&better));
+    sf_note(notes, is_offered ? "%.*s; %swrite %.*s" : "%.*s", (int)why->bytes, why->data, proviso,
             (int)better.bytes, better.data);
 }

@@ -250,9 +250,10 @@ static struct sf_text take_alternative(struct choice *choice, struct sf_text *re
     const struct sf_text all = *rest;
     for (; rest->bytes > 0; rest->data++, rest->bytes--) {
         const size_t bytes = sf_text_starts_with(*rest, " OR ") ? strlen(" OR ") : 1;
-        const bool is_comma = choice->node->first->field.source == SF_SOURCE_PROPERTY
-                                  ? choice->advice->is_list_meant && rest->data[0] == ','
-                                  : is_list_comma(all, *rest);
+        const bool is_comma = choice->advice->is_list_meant
+                                  ? rest->data[0] == ','
+                                  : choice->node->first->field.source != SF_SOURCE_PROPERTY &&
+                                        is_list_comma(all, *rest);
         if (bytes > 1 ||
             ((is_comma || rest->data[0] == '|') && sf_text_has(choice->written, rest->data[0]))) {
             blame(choice,

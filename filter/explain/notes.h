@@ -26,6 +26,21 @@ void sf_note(const struct sf_notes *notes, const char *format, ...)
 struct sf_shown sf_notes_show_field(struct sf_arena *arena, enum sf_dialect dialect,
                                     bool is_for_option, const struct sf_field *field);
 
+/* Read a text as a key of key-value. False: it is none, or memory ran out. */
+bool sf_notes_parse_key(struct sf_arena *arena, struct sf_text text, struct sf_field *field_out);
+
+/* The truth of a part of the filter's tree for a bound message. It is unknown if memory runs out (explain.c). */
+enum sf_truth sf_notes_evaluate(const struct sf_filter *filter, struct sf_message *message,
+                                struct sf_node *node);
+
+/* Whether a payload that was read as JSON has a value at a path, which no filter needs to read (suggest.c). */
+bool sf_notes_has_path(struct sf_arena *arena, const struct sf_message *message,
+                       struct sf_text path);
+
+/* Write a note if a condition has a string in place of a name, and return whether one has (constant_notes.c). */
+bool sf_notes_on_constants(struct sf_arena *arena, const struct sf_node *root, bool is_rule,
+                           const struct sf_notes *notes);
+
 /* ---- name_notes.c ---- */
 
 /* Write notes about the names that a filter reads, in its expression and its delivery options. True: a key is

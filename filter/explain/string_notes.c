@@ -91,7 +91,8 @@ static void mend_case(struct sf_advice *advice, const struct sf_function *functi
 
 /* ---- LIKE ---- */
 
-/* Add ESCAPE to a pattern with \_ or \%, unless it is a Windows path such as C:\%, \\server\% or logs\2026\%. */
+/* Add ESCAPE to a pattern with \_ or \%, unless it is a Windows path such as C:\%, \\server\%, logs\2026\% or
+ * CORP\%. A real percent sign follows a number, not a word. */
 static void mend_escape(struct sf_advice *advice, struct sf_node *like) {
     const struct sf_text pattern = like->text;
     bool is_path = sf_text_starts_with(pattern, "\\\\") ||
@@ -99,11 +100,15 @@ static void mend_escape(struct sf_advice *advice, struct sf_node *like) {
     bool found = false;
     bool is_doubled = false; /* in \\_, ESCAPE would leave the _ a wildcard */
     bool is_escaped = false;
+    bool follows_word = false;
     for (size_t i = 1; i < pattern.bytes; i++) {
         const char c = pattern.data[i];
-        const bool follows_backslash = pattern.data[i - 1] == '\\';
+        const char before = pattern.data[i - 1];
+        const bool follows_backslash = before == '\\';
+        follows_word =
+            sf_is_letter(before) || (follows_word && (sf_is_digit(before) || follows_backslash));
         is_escaped = follows_backslash && !is_escaped;
-        is_path |= is_escaped && (sf_is_letter(c) || sf_is_digit(c));
+        is_path |= is_escaped && (sf_is_letter(c) || sf_is_digit(c) || (c == '%' && follows_word));
         if (follows_backslash && (c == '_' || c == '%')) {
             found = true;
             is_doubled |= !is_escaped;

@@ -352,3 +352,42 @@ def test_true_in_another_letter_case_keeps_its_note():
         count, notes = table(text, *((cell, '1') for cell in cells), separator=',')
         assert count == 0 and len(notes) == 1 and notes[0].endswith('write sql:.power = TRUE'), notes
     assert 'quotes are part of the value' in ''.join(table('.power=True&.temp="1"', ('True', '1'))[1])
+
+
+def test_dates_in_a_round_year():
+    for date in '2000/01/01', '2048/12/31', '2026/8/4':
+        assert 'is a calculation' in run('check', f'sql:.d > {date}').stderr, date
+
+
+def test_words_of_other_languages():
+    remainder = advice_in(run('check', 'sql:MOD(.n, 2) = 0'), 'operands, as in ')
+    assert run('grep', 'sql:' + remainder, text='{"n":1}\n{"n":2}\n').stdout == '{"n":2}\n'
+    options = advice_in(run('check', 'dedup:1s'), 'seconds, use ')
+    log = '08:00:00 t 1\n08:00:01 t 1\n08:00:09 t 1\n'
+    assert run('grep', options, text=log).stdout == '08:00:00 t 1\n08:00:09 t 1\n'
+
+
+# ---- logs ----
+
+
+def test_a_first_line_of_metadata():
+    log = '{"recorder":"1.0"}\n{"topic":"a/1","qos":0,"payload":"5"}\n{"topic":"b/1","qos":0,"payload":"6"}\n'
+    result = run('grep', '-c', 'a/%23?$payload>0&$qos=0', text=log)
+    assert result.stdout == '1\n' and result.stderr.count('note:') == result.stderr.count('line 1 has no') == 2, result
+
+
+def test_a_first_line_of_status():
+    status, message = '08:00:00 Connected to broker\n', '08:00:01 Message from pump: {"on":1}\n'
+    alone = run('grep', 'pump?.on=1', text=message).stderr
+    assert run('grep', 'pump?.on=1', text=status + message).stderr == alone.replace('line 1', 'line 2')
+    assert 'one is read as "Message from pump' in run('grep', '--last-word', 'pump?.on=1', text=status + message).stderr
+    for n in 1, 20:
+        assert run('grep', '$payload=ON', text='living room ON\n' * n).stderr.count('--last-word') == 1
+
+
+def test_a_typographic_minus():
+    for form in 'time,topic,payload\n08:00:00,a,-2\n08:01:00,a,{}\n', 'a -2\na {}\n':
+        for number in '\u22121.5', '\u20132':
+            assert f'"{number}" has a typographic minus' in run('grep', '$payload<0', text=form.format(number)).stderr
+        for other in '-1.5', '\u2013':
+            assert run('grep', '$payload<0', text=form.format(other)).stderr == ''

@@ -70,7 +70,7 @@ static const struct row {
     {"sql:$retain AND $content_type = 'text/plain' AND $response_topic = 're/s'", ALL, 0, ROOM_B},
     {"$correlation_data=abc", ALL, 0, ROOM_B},
     {"sql:$correlation_data IS NULL", ALL, 0, ROOM_A PLAIN},
-    {"$correlation_data=abc", "a 1\n", 1, "", "...these lines have no $correlation_data"},
+    {"$correlation_data=abc", "a 1\n", 1, "", "...line 1 has no $correlation_data"},
     {"sql:$content_type IS NULL", ALL, 0, ROOM_A PLAIN},
     {"room=A", BINARY ROOM_A, 0, BINARY ROOM_A},
     {"room=A", OBJECT, 0, OBJECT},

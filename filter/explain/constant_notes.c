@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The note on a name in single quotes, as in 'data-class' <> 'secret'. Such a condition reads nothing. */
+#include "filter/explain/notes.h"
+
+#define IS_CONSTANT "'%s' is a string, so its condition is always true or always false; "
+
+static bool begins_like_field(struct sf_text text) {
+    return text.bytes > 0 && strchr(".[$", text.data[0]) != NULL;
+}
+
+/* The string that a condition has in place of a name. NULL: there is none. Like 1 = 1, 'a' = 'a' is no mistake. */
+static const struct sf_node *quoted_name_of(const struct sf_node *condition) {
+    const struct sf_node *left = condition->first;
+    if (left == NULL || left->type != SF_NODE_STRING) {
+        return NULL;
+    }
+    const struct sf_node *right = left->next;
+    if (right == NULL) {
+        return left;
+    }
+    if (right->type != SF_NODE_STRING || sf_text_equal(left->text, right->text)) {
+        return NULL;
+    }
+    return begins_like_field(right->text) && !begins_like_field(left->text) ? right : left;
+}
+
+static const struct sf_node *find_quoted_name(const struct sf_node *node) {
+    const struct sf_node *found = quoted_name_of(node);
+    for (const struct sf_node *child = node->first; child != NULL && found == NULL;
+         child = child->next) {
+        found = find_quoted_name(child);
+    }
+    return found;
+}
+
+static void note_quoted_name(struct sf_arena *arena, struct sf_text name, bool is_rule,
+                             const struct sf_notes *notes) {
+    struct sf_field field;
+    const bool is_word =
+        name.bytes > 0 && (sf_is_letter(name.data[0]) || !sf_is_ascii(name.data[0]));
+    if (is_word) {
+        field = sf_field_of_property(name);
+    } else if (!begins_like_field(name) || !(sf_field_find_attribute(name, is_rule, &field) ||
+                                             sf_notes_parse_key(arena, name, &field))) {
+        sf_note(notes, IS_CONSTANT "a name has no single quotes", sf_show(name).text);
+        return;
+    }
+    const struct sf_shown meant = sf_notes_show_field(arena, SF_DIALECT_SQL, false, &field);
+    sf_note(notes, IS_CONSTANT "as a name, it is written %s%s%s", sf_show(name).text, meant.text,
+            is_word ? "; a field of the payload has a dot in front" : "",
+            is_rule && strchr(meant.text, '"') != NULL ? "; in a JSON file, \" is \\\"" : "");
+}
+
+bool sf_notes_on_constants(struct sf_arena *arena, const struct sf_node *root, bool is_rule,
+                           const struct sf_notes *notes) {
+    const struct sf_node *name = find_quoted_name(root);
+    if (name != NULL) {
+        note_quoted_name(arena, name->text, is_rule, notes);
+    }
+    return name != NULL;
+}

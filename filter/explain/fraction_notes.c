@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Mends a MOD that has no result, because a message gives it a fraction. */
+#include "filter/explain/advice.h"
+#include "filter/model/operator.h"
+#include "filter/parse/canonical.h"
+
+enum {
+    MAX_EVALUATIONS = 64, /* for one message; each compiles a part of the filter */
+    MAX_DIVISIONS = 2,    /* in one operand; each doubles the length of the advice */
+};
+
+struct search {
+    struct sf_advice *advice;
+    unsigned n_evaluations;
+};
+
+static bool has_truth(struct search *search, struct sf_node *node, enum sf_truth truth) {
+    return ++search->n_evaluations <= MAX_EVALUATIONS &&
+           sf_notes_evaluate(search->advice->filter, search->advice->message, node) == truth;
+}
+
+static bool is_operation(const struct sf_node *node, const char *word) {
+    return node->type == SF_NODE_ARITHMETIC && strcmp(node->op->word, word) == 0;
+}
+
+/* A new node for the operator `word`, with copies of its operands. */
+static struct sf_node *combine(struct sf_advice *advice, const struct sf_node *left,
+                               const char *word, const struct sf_node *right) {
+    struct sf_node *first = sf_advice_copy(advice, left);
+    first->next = sf_advice_copy(advice, right);
+    return sf_advice_operator(advice, word, first);
+}
+
+static struct sf_node integer(int64_t value) {
+    return (struct sf_node){SF_NODE_NUMBER, .is_constant = true, .text = {"", 0},
+                            .number = sf_number_integer(value)};
+}
+
+/* Whether MOD rejects an operand although it is a number, and not too large. */
+static bool is_fraction(struct search *search, const struct sf_node *operand) {
+    struct sf_advice *advice = search->advice;
+    const struct sf_node one = integer(1);
+    const struct sf_node limit = integer(INT64_C(1) << 53);
+    const struct sf_node *scaled = combine(advice, operand, "/", &limit);
+    struct sf_node *is_small = combine(advice, combine(advice, scaled, "*", scaled), "<", &one);
+    struct sf_node *is_rejected =
+        sf_advice_operator(advice, "IS", combine(advice, operand, "MOD", &one));
+    return !advice->why.failed && has_truth(search, is_rejected, SF_TRUE) &&
+           has_truth(search, is_small, SF_TRUE);
+}
+
+static void add_floor(struct sf_advice *advice, struct sf_node *name) {
+    struct sf_buffer call = {.arena = advice->why.arena};
+    sf_buffer_add_string(&call, "FLOOR(");
+    sf_canonical_write_field(&call, &name->field);
+    sf_buffer_add_char(&call, ')');
+    advice->why.failed |= call.failed;
+    name->field = (struct sf_field){SF_SOURCE_FUNCTION, sf_buffer_text(&call),
+                                    .argument = &sf_advice_copy(advice, name)->field};
+}
+
+/* Make an operand an integer. FLOOR takes only a name, so x / n becomes (x - x MOD n) / n. False: there is no way. */
+static bool round_down(struct sf_advice *advice, struct sf_node *node, unsigned n_divisions) {
+    if (node->type == SF_NODE_FIELD) {
+        if (sf_node_kind(node) == SF_KIND_NAME) {
+            add_floor(advice, node);
+        }
+        return sf_text_starts_with(node->field.name, "FLOOR(");
+    }
+    const bool divides = is_operation(node, "/") && n_divisions < MAX_DIVISIONS;
+    if (!divides && !is_operation(node, "+") && !is_operation(node, "-")) {
+        return false;
+    }
+    struct sf_node *left = node->first;
+    struct sf_node *right = left->next;
+    if (!right->is_constant || right->number.kind != SF_NUMBER_INTEGER ||
+        !round_down(advice, left, n_divisions + divides)) {
+        return false;
+    }
+    if (divides) {
+        sf_advice_add_reason(advice, "a division is not rounded");
+        node->first = combine(advice, left, "-", combine(advice, left, "MOD", right));
+        node->first->next = right;
+    }
+    return true;
+}
+
+/* Returns whether this MOD gets a fraction. x MOD 1 is a way to ask for integers. */
+static bool mend_remainder(struct search *search, struct sf_node *node) {
+    struct sf_node *divisor = node->first->next;
+    if (divisor->is_constant &&
+        sf_number_compare(divisor->number, sf_number_integer(1)) == SF_EQUAL) {
+        return false;
+    }
+    const bool has_odd_divisor = is_fraction(search, divisor);
+    if (!has_odd_divisor && !is_fraction(search, node->first)) {
+        return false;
+    }
+    sf_advice_add_reason(search->advice,
+                         "MOD needs integers, and has got a fraction; FLOOR rounds a field down");
+    if (has_odd_divisor || !round_down(search->advice, node->first, 0)) {
+        search->advice->is_incomplete = true;
+    }
+    return true;
+}
+
+static bool has_remainder(const struct sf_node *node) {
+    bool found = is_operation(node, "MOD");
+    for (const struct sf_node *child = node->first; child != NULL && !found; child = child->next) {
+        found = has_remainder(child);
+    }
+    return found;
+}
+
+/* Only a condition that is unknown can lack the result of MOD. */
+static void mend(struct search *search, struct sf_node *node) {
+    if (search->n_evaluations >= MAX_EVALUATIONS || !has_remainder(node) ||
+        (sf_node_kind(node) == SF_KIND_CONDITION && !has_truth(search, node, SF_UNKNOWN)) ||
+        (is_operation(node, "MOD") && mend_remainder(search, node))) {
+        return;
+    }
+    for (struct sf_node *child = node->first; child != NULL; child = child->next) {
+        mend(search, child);
+    }
+}
+
+void sf_advice_mend_fractions(struct sf_advice *advice, struct sf_node *root) {
+    mend(&(struct search){advice}, root);
+}

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Whether some conditions matter for a message. A topic can have several kinds of message, and a note must not blame
+ * one condition if another decides. */
+#include "filter/eval/elements.h"
+#include "filter/eval/filter.h"
+#include "filter/explain/notes.h"
+
+/* Asks for the result of a filter if some of its conditions could have any result. */
+struct question {
+    const struct sf_filter *filter;
+    struct sf_message *message;
+    bool (*is_open)(const struct question *question, const struct sf_node *condition);
+};
+
+static enum sf_truth negate(enum sf_truth truth) {
+    if (truth == SF_UNKNOWN) {
+        return truth;
+    }
+    return truth == SF_TRUE ? SF_FALSE : SF_TRUE;
+}
+
+/* The truth of a part of the tree, if each open condition has the result that favours `goal`. */
+static enum sf_truth evaluate_towards(const struct question *question, struct sf_node *node,
+                                      enum sf_truth goal) {
+    if (node->type == SF_NODE_NOT) {
+        return negate(evaluate_towards(question, node->first, negate(goal)));
+    }
+    if (node->type != SF_NODE_AND && node->type != SF_NODE_OR) {
+        return question->is_open(question, node)
+                   ? goal
+                   : sf_notes_evaluate(question->filter, question->message, node);
+    }
+    const enum sf_truth deciding = node->type == SF_NODE_AND ? SF_FALSE : SF_TRUE;
+    enum sf_truth truth = negate(deciding);
+    for (struct sf_node *child = node->first; child != NULL && truth != deciding;
+         child = child->next) {
+        const enum sf_truth part = evaluate_towards(question, child, goal);
+        truth = part == negate(deciding) ? truth : part;
+    }
+    return truth;
+}
+
+/* The same for the whole filter. If that cannot be evaluated, the answer is `goal`. */
+static enum sf_truth answer(const struct question *question, enum sf_truth goal) {
+    if (!sf_message_is_bound(question->message)) {
+        return goal;
+    }
+    _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    struct sf_node *root = sf_filter_parse(question->filter, &arena);
+    const enum sf_truth truth = root == NULL ? goal : evaluate_towards(question, root, goal);
+    sf_arena_deinit(&arena);
+    return truth;
+}
+
+static bool has_open_child(const struct question *question, const struct sf_node *node) {
+    const struct sf_node *child = node->first;
+    while (child != NULL && !question->is_open(question, child)) {
+        child = child->next;
+    }
+    return child != NULL;
+}
+
+/* Whether a part of the tree reads a list without [*], or something else with it. */
+static bool has_wrong_form(const struct question *question, const struct sf_node *node) {
+    if (node->type != SF_NODE_FIELD) {
+        return has_open_child(question, node);
+    }
+    const uint32_t slot = sf_fields_find(&question->filter->schema->fields, &node->field);
+    if (slot == SF_NO_SLOT) {
+        return false;
+    }
+    if (node->field.source == SF_SOURCE_ELEMENTS) {
+        return !sf_elements_read(question->message, slot)->is_list;
+    }
+    struct sf_text json = {0};
+    (void)sf_read_json(question->message, slot, &json.data, &json.bytes);
+    return sf_text_starts_with(json, "[");
+}
+
+bool sf_filter_is_decided_anyway(const struct sf_filter *filter, struct sf_message *message) {
+    const enum sf_truth truth = sf_eval(filter, message);
+    const struct question question = {filter, message, has_wrong_form};
+    return truth != SF_UNKNOWN && answer(&question, negate(truth)) == truth;
+}
+
+static bool reads_payload(const struct question *question, const struct sf_node *node) {
+    return node->type == SF_NODE_FIELD ? sf_field_reads_payload(&node->field)
+                                       : has_open_child(question, node);
+}
+
+bool sf_filter_may_match_other_payload(const struct sf_filter *filter, struct sf_message *message) {
+    return answer(&(struct question){filter, message, reads_payload}, SF_TRUE) == SF_TRUE;
+}
+
+/* Whether a condition compares a number or a truth value. Words and missing fields can tell the kind of a message. */
+static bool tests_measurement(const struct question *question, const struct sf_node *node) {
+    (void)question;
+    if (node->type == SF_NODE_COMPARE || node->type == SF_NODE_IN) {
+        const struct sf_node *literal = node->first->next;
+        return literal->type != SF_NODE_STRING || sf_text_is_number_or_truth(literal->text);
+    }
+    return node->type != SF_NODE_LIKE && node->type != SF_NODE_TEXT &&
+           node->type != SF_NODE_IS_NULL;
+}
+
+bool sf_filter_may_want_other_kind(const struct sf_filter *filter, struct sf_message *message) {
+    return answer(&(struct question){filter, message, tests_measurement}, SF_TRUE) != SF_TRUE;
+}
