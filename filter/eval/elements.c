@@ -26,8 +26,10 @@ struct sf_element_cache {
 struct walk {
     const struct sf_json *json;
     struct sf_elements *out;
-    const struct sf_step *end; /* of the steps that it follows */
-    struct sf_text last;       /* the value that was found last, as it stands in the document */
+    const struct sf_step *steps; /* that it follows */
+    const struct sf_step *end;
+    const struct sf_selector *selectors; /* selectors[i] is set if steps[i] is one */
+    struct sf_text last; /* the value that was found last, as it stands in the document */
     uint32_t indexes[SF_MAX_STEPS]; /* of the present element in each list */
     uint32_t n_indexes;
     /* for sf_elements_write_path: where to put the indexes of out->values[wanted] */
@@ -84,7 +86,7 @@ static const char *collect_one(struct walk *walk, const char *at, const struct s
     bool is_found = false;
     struct sf_json_cursor item = sf_json_enter(at);
     for (uint32_t i = 0; sf_json_next(walk->json, &item); i++) {
-        bool is_here = item.is_object ? sf_step_has_name(step, item.name) : i == step->index;
+        bool is_here = item.is_object ? sf_json_has_name(&item, step) : i == step->index;
         if (is_here) {
             walk->out->is_repeated |= is_found;
             is_found = true;
@@ -102,7 +104,8 @@ static const char *collect_one(struct walk *walk, const char *at, const struct s
 
 /* Collect what is in the element that a selector chooses from the value at `at`. Returns the end of that value. */
 static const char *collect_selected(struct walk *walk, const char *at, const struct sf_step *step) {
-    const struct sf_selection selection = sf_select(walk->json, at, step);
+    const struct sf_selection selection =
+        sf_select(walk->json, at, &walk->selectors[step - walk->steps]);
     walk->out->is_repeated |= selection.is_repeated;
     if (selection.element != NULL) {
         (void)collect(walk, selection.element, step + 1);
@@ -136,13 +139,21 @@ static const char *collect(struct walk *walk, const char *at, const struct sf_st
 /* Collect the values at `path` in the value at `at`. The path is parsed once for all elements. */
 static void collect_path(struct walk *walk, const char *at, struct sf_text path) {
     struct sf_step steps[SF_MAX_STEPS];
+    struct sf_selector selectors[SF_MAX_STEPS];
     size_t n = 0;
     do {
-        steps[n++] = sf_path_next(&path);
+        steps[n] = sf_path_next(&path);
+        if (steps[n].type == SF_STEP_SELECTOR) {
+            selectors[n] = sf_selector_of(&steps[n]);
+        }
+        n++;
     } while (path.bytes > 0 && n < SF_MAX_STEPS);
+    walk->steps = steps;
     walk->end = steps + n;
+    walk->selectors = selectors;
     (void)collect(walk, at, steps);
-    walk->end = NULL;
+    walk->steps = walk->end = NULL;
+    walk->selectors = NULL;
 }
 
 /* ---- fields ----------------------------------------------------------------------------------------------------- */

@@ -89,11 +89,13 @@ static inline struct sf_text read_key(struct search *search, struct sf_json_curs
         return key;
     }
     struct sf_json_cursor member = sf_json_enter(item->at);
-    while (sf_json_seek(search->json, &member, &search->selector->step)) {
-        search->has_repeated_key |= key.data != NULL;
-        key.data = member.at;
-        member.at = sf_json_skip_value(member.at);
-        key.bytes = (size_t)(member.at - key.data);
+    while (sf_json_next(search->json, &member)) {
+        const char *end = sf_json_skip_value(member.at);
+        if (sf_json_has_name(&member, &search->selector->step)) {
+            search->has_repeated_key |= key.data != NULL;
+            key = (struct sf_text){member.at, (size_t)(end - member.at)};
+        }
+        member.at = end;
     }
     item->at = member.at;
     return key;
@@ -178,8 +180,8 @@ static const struct sf_indexed_container *find_indexed(const struct sf_key_index
     return NULL;
 }
 
-struct sf_selection sf_selector_search(const struct sf_json *json, const char *at,
-                                       const struct sf_selector *selector) {
+struct sf_selection sf_select(const struct sf_json *json, const char *at,
+                              const struct sf_selector *selector) {
     if (!sf_json_is_container(at)) {
         return (struct sf_selection){.end = sf_json_skip_value(at)};
     }

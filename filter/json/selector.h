@@ -34,14 +34,7 @@ struct sf_selector sf_selector_of(const struct sf_step *step);
 
 /* Search the value at `at`, in a document that sf_json_read has found valid. The selector's path must stay in memory
  * until the last search in this document. */
-struct sf_selection sf_selector_search(const struct sf_json *json, const char *at,
-                                       const struct sf_selector *selector);
-
-/* Both, for a single search. */
-static inline struct sf_selection sf_select(const struct sf_json *json, const char *at,
-                                            const struct sf_step *step) {
-    const struct sf_selector selector = sf_selector_of(step);
-    return sf_selector_search(json, at, &selector);
-}
+struct sf_selection sf_select(const struct sf_json *json, const char *at,
+                              const struct sf_selector *selector);
 
 #endif
