@@ -286,7 +286,7 @@ const thresholdsOf = (filter, field) =>
 
 /* ---- writing a condition ---- */
 
-/** Whether key-value clauses and options can name a field: not if a name is empty or has a NUL. @param {Field} field */
+/** Whether key-value clauses and options can name a field: not if a name is empty or has a NUL. @param {{path: string}} field */
 const hasKey = ({path}) => !/%00|^$|\.($|[.[])/.test(path);
 
 /**
@@ -310,7 +310,7 @@ function comparisonFor(field, relation) {
     const {sql, value, json} = field;
     const [sign, not] = relation == '!=' ? ['<>', 'NOT '] : [relation, ''];
     const [beginning = ''] = /^[^\p{C}%]{1,30}/u.exec(value) ?? [];
-    if (/\p{C}|(^|\.)""(?!")|%2[3b5]/iu.test(sql)) return '';
+    if (/\p{C}|^""$|%2[3b5]/iu.test(sql)) return '';
     if (json == 'null') return `${sql} IS ${not}NULL`;
     if (/^(true|false)$/.test(String(json)) && /^(true|false)$/.test(value))
         return `${sql} ${sign} ${value.toUpperCase()}`;
