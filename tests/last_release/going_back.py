@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An operator goes back, and forward again. 1.5.0 skips the lines with what alarms have learnt. 1.10.0 has other names for
-share groups, and no $correlation_data."""
+share groups, and no $correlation_data. 1.12.0 lacks some forms of SQL."""
 
 from collections.abc import Iterator
 
@@ -9,7 +9,7 @@ from broker_histories import PLAIN, RECOMMENDED
 from builds import Build
 from on_brokers import History, Step
 
-VERSION_1_5_0, VERSION_1_10_0 = '92079e5d', 'd16ed0f4'
+VERSION_1_5_0, VERSION_1_10_0, VERSION_1_12_0 = '92079e5d', 'd16ed0f4', '0792dba8'
 SUBSCRIPTIONS = [
     'washer?becomes&skip:first&$payload<5',
     'motor?becomes&partial&.t>80&.mode=run',
@@ -87,6 +87,23 @@ def faults_of_filters(new: Build) -> Iterator[str]:
             yield f'{name}: {result}'
 
 
+def faults_of_sql(new: Build) -> Iterator[str]:
+    back, forward = ('restart', builds.build(VERSION_1_12_0).plugin), ('restart', new.plugin)
+    conditions = ['AGE(.t) > 60', ".t < '2020-01-01'", 'FLOOR(.t) = 5', '."" IS NULL', '.t = 5']
+    subscribe: Step = ('subscribe', 'c', [f'{i}?sql:{condition}' for i, condition in enumerate(conditions)])
+    publish: list[Step] = [('publish', str(i), b'{"t":5}') for i in range(len(conditions))]
+    rows: list[tuple[str, list[Step], str]] = [
+        ('a restart keeps all filters', [forward], f'{len(conditions)} times '),
+        ('1.12.0 keeps only the one that it knows', [back], ''),
+        ('the upgrade does not restore the others', [back, forward], ''),
+    ]
+    for name, restarts, how_often in rows:
+        result = History(PLAIN._replace(store='sqlite'), [subscribe, *restarts, ('connect', 'c'), *publish]).result(new)
+        if result != f'{len(conditions)} times granted 1 | {how_often}{{"t":5}}':
+            yield f'{name}: {result}'
+
+
 def faults(new: Build) -> Iterator[str]:
     yield from faults_of_alarms(new)
     yield from faults_of_filters(new)
+    yield from faults_of_sql(new)
