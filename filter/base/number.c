@@ -122,6 +122,14 @@ static double to_double(struct sf_text digits, int64_t exponent) {
     return strtod(text, NULL);
 }
 
+static size_t count_leading_zeros(struct sf_text digits) {
+    size_t n = 0;
+    while (n < digits.bytes && digits.data[n] == '0') {
+        n++;
+    }
+    return n;
+}
+
 /* Any number, with or without white space around it. */
 static struct sf_number parse_slowly(struct sf_text text) {
     text = sf_text_trim(text);
@@ -141,11 +149,9 @@ static struct sf_number parse_slowly(struct sf_text text) {
     }
     double real = to_double(digits, form.exponent);
     if (form.is_integer && isfinite(real)) {
-        return (struct sf_number){
-            .kind = SF_NUMBER_DIGITS,
-            .n_digits = (uint32_t)digits.bytes + (negative ? 1 : 0),
-            .digits = digits.data - (negative ? 1 : 0),
-        };
+        const size_t n_zeros = count_leading_zeros(digits);
+        return sf_number_digits((struct sf_text){digits.data + n_zeros, digits.bytes - n_zeros},
+                                negative);
     }
     return sf_number_real(negative ? -real : real);
 }
@@ -182,16 +188,11 @@ struct sf_number sf_number_parse(struct sf_text text) {
 /* ---- integers beyond 64 bits ----------------------------------------------------------------------------------- */
 
 static bool is_negative(struct sf_number number) {
-    return number.digits[0] == '-';
+    return number.n_digits < 0;
 }
 
 struct sf_text sf_digits_of(struct sf_number number) {
-    struct sf_text digits = {number.digits, number.n_digits};
-    while (digits.data[0] == '-' || digits.data[0] == '0') {
-        digits.data++;
-        digits.bytes--;
-    }
-    return digits;
+    return (struct sf_text){number.digits, (size_t)abs(number.n_digits)};
 }
 
 enum sf_relation sf_digits_compare(struct sf_number left, struct sf_number right) {
@@ -336,11 +337,12 @@ struct sf_number sf_number_remainder(struct sf_number left, struct sf_number rig
     return sf_number_integer(divisor == -1 ? 0 : dividend % divisor); /* INT64_MIN % -1 traps */
 }
 
-/* The lowest 64 bits of a larger integer, such as an unsigned status word with its highest bit set. */
-static uint64_t lowest_bits(struct sf_number number) {
+/* The lowest `n` bits of a larger integer, such as an unsigned status word with its highest bit set. They depend on its
+ * last `n` digits only. The other bits of the result are arbitrary. */
+static uint64_t lowest_bits(struct sf_number number, size_t n) {
     const struct sf_text digits = sf_digits_of(number);
     uint64_t bits = 0;
-    for (size_t i = 0; i < digits.bytes; i++) {
+    for (size_t i = digits.bytes > n ? digits.bytes - n : 0; i < digits.bytes; i++) {
         bits = bits * 10 + (uint64_t)(digits.data[i] - '0');
     }
     return is_negative(number) ? -bits : bits;
@@ -353,7 +355,7 @@ struct sf_number sf_number_bit(struct sf_number number, struct sf_number place) 
     if ((!is_large && !to_whole(number, &whole)) || !to_whole(place, &n) || n < 0 || n > 63) {
         return sf_number_none();
     }
-    uint64_t bits = is_large ? lowest_bits(number) : (uint64_t)whole;
+    uint64_t bits = is_large ? lowest_bits(number, (size_t)n + 1) : (uint64_t)whole;
     return sf_number_integer((int64_t)(bits >> n & 1));
 }
 

@@ -20,11 +20,11 @@ enum sf_number_kind {
 
 struct sf_number {
     enum sf_number_kind kind;
-    uint32_t n_digits; /* SF_NUMBER_DIGITS, with the sign */
+    int32_t n_digits; /* SF_NUMBER_DIGITS: at most 309; negative if the number is */
     union {
         int64_t integer;
         double real;
-        const char *digits; /* in the text that was converted */
+        const char *digits; /* in the text that was converted, after the sign and leading zeros */
     };
 };
 
@@ -69,6 +69,12 @@ static inline struct sf_number sf_number_integer(int64_t integer) {
 static inline struct sf_number sf_number_real(double real) {
     return (struct sf_number){.kind = isfinite(real) ? SF_NUMBER_REAL : SF_NUMBER_NONE,
                               .real = real};
+}
+
+static inline struct sf_number sf_number_digits(struct sf_text digits, bool is_negative) {
+    const int32_t n = (int32_t)digits.bytes;
+    return (struct sf_number){
+        .kind = SF_NUMBER_DIGITS, .n_digits = is_negative ? -n : n, .digits = digits.data};
 }
 
 /* Convert a text, with or without white space around it. SF_NUMBER_NONE: it is not a number. SF_NUMBER_DIGITS refers to

@@ -30,7 +30,10 @@ struct sf_value {
     uint32_t bytes;      /* of the text; SF_ABSENT, SF_NO_RESULT */
     uint8_t state;       /* bits of enum sf_value_state */
     /* with SF_VALUE_EARLIER: the index of the value before this one, counted from the end of the slots */
-    uint16_t earlier;
+    uint8_t earlier;
+    /* With SF_VALUE_REAL: 0 for a double. For an integer beyond 64 bits, 1 + the offset in the text from which
+     * sf_value_digits seeks the first digit. */
+    uint16_t digits_from;
 };
 
 static inline struct sf_value sf_value_absent(void) {
@@ -50,8 +53,21 @@ static inline void sf_value_set_number(struct sf_value *value, struct sf_number 
         value->state |= SF_VALUE_NOT_NUMBER;
         return;
     }
-    value->state |= number.kind != SF_NUMBER_INTEGER ? SF_VALUE_REAL : 0;
+    if (number.kind != SF_NUMBER_INTEGER) {
+        value->state |= SF_VALUE_REAL;
+        value->digits_from = number.kind == SF_NUMBER_DIGITS;
+    }
     value->rank = sf_number_rank(number);
 }
+
+/* Whether the text of a converted value is an integer beyond 64 bits. Its rank is that of the nearest double. */
+static inline bool sf_value_has_digits(const struct sf_value *value) {
+    return (value->state & (SF_VALUE_REAL | SF_VALUE_ABSENT)) == SF_VALUE_REAL &&
+           value->digits_from != 0;
+}
+
+/* The exact number of such a value. Thousands of comparisons may ask for it, so only the first call takes longer for a
+ * long `text`. */
+struct sf_number sf_value_digits(struct sf_value *value, const char *text);
 
 #endif

@@ -350,6 +350,10 @@ static void emit_digits_comparison(struct compiler *c, const struct sf_node *fie
     const char *word = sf_relation_name(is_unequal ? SF_EQUAL : relation);
     struct sf_instruction *compare =
         emit_text(c, SF_OP_COMPARE_DIGITS, SF_OP_COMPARE_DIGITS, field, digits, !is_unequal, group);
+    const struct sf_number number = sf_number_parse(digits);
+    const struct sf_digits_literal literal = {
+        sf_number_rank(number), (uint32_t)(number.digits - digits.data), number.n_digits};
+    (void)sf_emit_data(&c->out, (struct sf_text){(const char *)&literal, sizeof literal});
     compare->special = (uint8_t)special;
     compare->op = (uint64_t)(sf_operator_find((struct sf_text){word, strlen(word)}) - sf_operators);
 }

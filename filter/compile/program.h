@@ -179,6 +179,13 @@ struct sf_set_number {
     uint64_t special; /* states of a value in which it is unknown whether it is this number */
 };
 
+/* What follows the text of a COMPARE_DIGITS in the data, without alignment. */
+struct sf_digits_literal {
+    struct sf_rank rank;
+    uint32_t start;   /* of the digits in the text, after the sign and leading zeros */
+    int32_t n_digits; /* as in struct sf_number */
+};
+
 struct sf_program {
     uint32_t n_instructions;
     uint32_t data_bytes;

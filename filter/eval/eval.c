@@ -22,13 +22,31 @@ static unsigned test_set(const struct sf_instruction *ip, struct sf_message *mes
     return truth == SF_UNKNOWN ? (unsigned)SF_HAS_UNKNOWN : sf_bits_of(truth == SF_TRUE, ip);
 }
 
+static unsigned test_digits(const struct sf_instruction *ip, struct sf_message *message,
+                            uint32_t index) {
+    const char *text = sf_instruction_data(ip);
+    struct sf_value *value = &message->values[index];
+    struct sf_digits_literal literal;
+    memcpy(&literal, text + ip->bytes, sizeof literal);
+    enum sf_relation relation = sf_rank_compare(value->rank, literal.rank);
+    if (relation == SF_EQUAL && sf_value_has_digits(value)) {
+        const struct sf_number exact = {
+            .kind = SF_NUMBER_DIGITS, .n_digits = literal.n_digits, .digits = text + literal.start};
+        relation = sf_digits_compare(sf_value_digits(value, message->texts[index]), exact);
+    }
+    return sf_bits_of((relation & sf_operators[ip->op].relation) != 0, ip);
+}
+
 /* Compare as numbers if both are JSON numbers, otherwise as texts. */
 static bool are_equal(struct sf_message *message, uint32_t left, uint32_t right) {
     if (((message->values[left].state | message->values[right].state) & SF_VALUE_TEXT) == 0) {
         struct sf_number a = sf_message_number(message, left);
         struct sf_number b = sf_message_number(message, right);
+        if (a.kind == SF_NUMBER_DIGITS && b.kind == SF_NUMBER_DIGITS) {
+            return sf_digits_compare(a, b) == SF_EQUAL;
+        }
         if (a.kind != SF_NUMBER_NONE && b.kind != SF_NUMBER_NONE) {
-            return sf_number_compare(a, b) == SF_EQUAL;
+            return sf_rank_is_equal(message->values[left].rank, message->values[right].rank);
         }
     }
     /* The lengths come first, because sf_message_text may have to convert a long text to another case. */
@@ -72,10 +90,7 @@ static unsigned test_one(const struct sf_instruction *ip, struct sf_message *mes
     case SF_OP_EQUAL_NUMBER:
         return sf_equal_number(ip, value);
     case SF_OP_COMPARE_DIGITS:
-        return sf_bits_of((sf_number_compare(sf_message_number(message, index),
-                                             sf_number_parse(sf_instruction_text(ip))) &
-                           sf_operators[ip->op].relation) != 0,
-                          ip);
+        return test_digits(ip, message, index);
     case SF_OP_BETWEEN:
         return sf_between(ip, value);
     case SF_OP_IN_SHORT:
@@ -134,18 +149,46 @@ static unsigned test(const struct sf_instruction *ip, struct sf_message *message
 
 struct registers {
     struct sf_number numbers[SF_MAX_REGISTERS];
+    /* For an integer beyond 64 bits: the rank of its field. It would take long to round the digits again. */
+    const struct sf_rank *ranks[SF_MAX_REGISTERS];
     uint8_t truths[SF_MAX_REGISTERS];
     /* full words of group bits that were put aside */
     uint64_t outer_bits[SF_MAX_DEPTHS / SF_DEPTHS_IN_WORD + 1];
 };
 
-static unsigned compare_numbers(const struct sf_instruction *ip, const struct sf_number *numbers) {
-    struct sf_number left = numbers[ip->left];
-    struct sf_number right = numbers[ip->right];
+static struct sf_rank rank_in(const struct registers *registers, uint32_t at) {
+    const struct sf_number number = registers->numbers[at];
+    return number.kind == SF_NUMBER_DIGITS ? *registers->ranks[at] : sf_number_rank(number);
+}
+
+/* A number as arithmetic reads it. */
+static struct sf_number rounded(const struct registers *registers, uint32_t at) {
+    const struct sf_number number = registers->numbers[at];
+    return number.kind == SF_NUMBER_DIGITS
+               ? sf_number_of_rank(SF_NUMBER_REAL, *registers->ranks[at])
+               : number;
+}
+
+static struct sf_number calculate(const struct sf_instruction *ip,
+                                  const struct registers *registers) {
+    const struct sf_operator *op = &sf_operators[ip->op];
+    const bool needs_digits = op->calculate == sf_number_bit;
+    return op->calculate(needs_digits ? registers->numbers[ip->left] : rounded(registers, ip->left),
+                         rounded(registers, ip->right));
+}
+
+static unsigned compare_numbers(const struct sf_instruction *ip,
+                                const struct registers *registers) {
+    const struct sf_number left = registers->numbers[ip->left];
+    const struct sf_number right = registers->numbers[ip->right];
     if (left.kind == SF_NUMBER_NONE || right.kind == SF_NUMBER_NONE) {
         return SF_HAS_UNKNOWN;
     }
-    return sf_bits_of((sf_number_compare(left, right) & ip->relation) != 0, ip);
+    const enum sf_relation relation =
+        left.kind == SF_NUMBER_DIGITS && right.kind == SF_NUMBER_DIGITS
+            ? sf_digits_compare(left, right)
+            : sf_rank_compare(rank_in(registers, ip->left), rank_in(registers, ip->right));
+    return sf_bits_of((relation & ip->relation) != 0, ip);
 }
 
 static unsigned equal_truths(const struct sf_instruction *ip, const uint8_t *truths) {
@@ -229,7 +272,7 @@ static enum sf_truth run(const struct sf_instruction *ip, uint64_t bits, struct 
             bits |= ip->inverted;
             break;
         case SF_OP_COMPARE_NUMBERS:
-            bits |= compare_numbers(ip, numbers);
+            bits |= compare_numbers(ip, registers);
             break;
         case SF_OP_IS_NUMBER:
             bits |= test_known(ip, message, numbers[ip->left].kind != SF_NUMBER_NONE);
@@ -264,15 +307,15 @@ static enum sf_truth run(const struct sf_instruction *ip, uint64_t bits, struct 
             continue;
         case SF_OP_LOAD_FIELD:
             numbers[ip->result] = sf_message_number(message, ip->other_slot);
+            registers->ranks[ip->result] = &message->values[ip->other_slot].rank;
             ip++;
             continue;
         case SF_OP_CALCULATE:
-            numbers[ip->result] =
-                sf_operators[ip->op].calculate(numbers[ip->left], numbers[ip->right]);
+            numbers[ip->result] = calculate(ip, registers);
             ip++;
             continue;
         case SF_OP_NEGATE:
-            numbers[ip->result] = sf_number_negate(numbers[ip->left]);
+            numbers[ip->result] = sf_number_negate(rounded(registers, ip->left));
             ip++;
             continue;
         case SF_OP_EACH:

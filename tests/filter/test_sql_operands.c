@@ -2,6 +2,7 @@
  *
  * The meaning of operands and operators in SQL (LANGUAGE, operands). The truth tables are in test_truth.c, and
  * special numbers in test_number.c. */
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/support/rows.h"
@@ -801,9 +802,32 @@ static void test_strict_integers(void) {
 }
 /* clang-format on */
 
+/* The neighbours 99…9 and 100…0 round to the same double. */
+static void test_large_integers_are_exact_in_each_length_and_spelling(void) {
+    static const char *const around[][2] = {{"", ""}, {" +000", "  "}, {"-0", " "}};
+    char nines[308];
+    memset(nines, '9', sizeof nines);
+    for (int n = 19; n <= (int)sizeof nines; n++) {
+        const char *before = around[n % 3][0], *after = around[n % 3][1];
+        const enum row_answer is_less = before[0] == '-' ? ROW_FALSE : ROW_TRUE;
+        char a[320], b[320], clause[330];
+        snprintf(a, sizeof a, "%s%.*s%s", before, n, nines, after);
+        snprintf(b, sizeof b, "%s1%0*d%s", before, n, 0, after);
+        snprintf(clause, sizeof clause, "a<%s", b);
+        const struct row rows[] = {
+            {clause, is_less, {"a", a}},
+            {"sql:a < b AND b > +a", is_less, {"a", a, "b", b}},
+            {"sql:a < b OR b < a", ROW_TRUE, {"a", a, "b", b}},
+            {"sql:a - b = 0 AND BIT(a, 0) = 1 AND BIT(b, 18) = 0", ROW_TRUE, {"a", a, "b", b}},
+        };
+        rows_check(NULL, rows, N_ROWS(rows));
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_equality_of_names_and_strings),
+        TEST(test_large_integers_are_exact_in_each_length_and_spelling),
         TEST(test_the_last_of_several_properties_counts),
         TEST(test_equality_with_numbers),
         TEST(test_equality_with_conditions),

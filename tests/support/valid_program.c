@@ -43,8 +43,10 @@ static bool are_operands_valid(const struct sf_program *program, const struct sf
     case SF_OPERANDS_FIELD_OPERATOR:
         return ip->slot < n_slots && is_in_data(program, ip, ip->bytes) &&
                ip->op < sf_n_operators &&
-               (ip->opcode == SF_OP_TEXT ? sf_operators[ip->op].test != NULL
-                                         : sf_operators[ip->op].type == SF_NODE_COMPARE);
+               (ip->opcode == SF_OP_TEXT
+                    ? sf_operators[ip->op].test != NULL
+                    : sf_operators[ip->op].type == SF_NODE_COMPARE &&
+                          is_in_data(program, ip, ip->bytes + sizeof(struct sf_digits_literal)));
     case SF_OPERANDS_FIELD_SET:
         return ip->slot < n_slots && is_set_valid(program, ip);
     case SF_OPERANDS_FIELD_FIELD:
