@@ -65,6 +65,7 @@ static bool is_costly_itself(const struct sf_node *node) {
     case SF_NODE_AND:
     case SF_NODE_NOT:
     case SF_NODE_BETWEEN:
+    case SF_NODE_ANY:
         break;
     }
     return false;
@@ -636,12 +637,43 @@ static bool is_negative(const struct sf_node *node) {
     return node->negated != (node->type == SF_NODE_IS_NULL);
 }
 
+struct element_slots {
+    uint32_t at[SF_MAX_SEARCHES]; /* each path with [*] is a search */
+    uint32_t n;
+};
+
+/* Add the slots of the fields with [*], each once. */
+static void add_element_slots(struct element_slots *slots, const struct sf_node *node) {
+    bool is_new = sf_node_has_elements(node) && slots->n < SF_MAX_SEARCHES;
+    for (uint32_t i = 0; is_new && i < slots->n; i++) {
+        is_new = slots->at[i] != node->slot;
+    }
+    if (is_new) {
+        slots->at[slots->n++] = node->slot;
+    }
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        add_element_slots(slots, child);
+    }
+}
+
+/* Emit the start of the loop over the elements. Returns its place. An ANY hoists nothing: the parser limits what it can
+ * repeat. */
+static size_t emit_loop(struct compiler *c, const struct sf_node *node,
+                        const struct sf_node *elements, const struct sf_group *group) {
+    if (node->type == SF_NODE_ANY) {
+        struct element_slots slots = {0};
+        add_element_slots(&slots, node);
+        return sf_emit_any(&c->out, slots.at, slots.n, c->open_truths);
+    }
+    c->has_hoisted = hoist_operands(c, node, group);
+    return sf_emit_each(&c->out, elements->slot, c->open_truths, c->has_hoisted);
+}
+
 /* A condition on a field with [*] holds if it holds for any element. */
 static void emit_for_elements(struct compiler *c, const struct sf_node *node, bool negated,
                               const struct sf_node *elements, struct sf_group *group) {
     uint16_t register_ = c->open_truths;
-    c->has_hoisted = hoist_operands(c, node, group);
-    size_t each = sf_emit_each(&c->out, elements->slot, register_, c->has_hoisted);
+    size_t each = emit_loop(c, node, elements, group);
     struct sf_group inner = sf_group_inside(&c->out, SF_FALSE, group);
     c->is_in_each = true;
     emit_condition(c, node, is_negative(node), &inner);
@@ -675,6 +707,9 @@ static void emit_condition(struct compiler *c, const struct sf_node *node, bool 
         break;
     case SF_NODE_NOT:
         emit_condition(c, node->first, !negated, group);
+        break;
+    case SF_NODE_ANY: /* for one element */
+        emit_condition(c, node->first, negated, group);
         break;
     case SF_NODE_COMPARE:
         emit_comparison(c, node, negated, group);

@@ -214,6 +214,18 @@ size_t sf_emit_each(struct sf_emitter *emitter, uint32_t slot, uint16_t register
     return at;
 }
 
+size_t sf_emit_any(struct sf_emitter *emitter, const uint32_t *slots, uint32_t n_slots,
+                   uint16_t register_) {
+    size_t at = emitter->n_code;
+    struct sf_instruction *any = sf_emit(emitter, SF_OP_ANY);
+    any->result = register_;
+    any->n_fields = n_slots;
+    any->offset =
+        sf_emit_data(emitter, (struct sf_text){(const char *)slots, n_slots * sizeof *slots});
+    use_truth(emitter, register_);
+    return at;
+}
+
 void sf_emit_each_end(struct sf_emitter *emitter, size_t each) {
     if (emitter->status == SF_OK) {
         emitter->code[each].jump = (uint16_t)(emitter->n_code - each);

@@ -86,6 +86,8 @@ void sf_group_store(struct sf_emitter *emitter, const struct sf_group *group,
  * element goes into a register. Returns the place of the instruction, for the call at the end. */
 size_t sf_emit_each(struct sf_emitter *emitter, uint32_t slot, uint16_t register_,
                     bool reads_registers);
+size_t sf_emit_any(struct sf_emitter *emitter, const uint32_t *slots, uint32_t n_slots,
+                   uint16_t register_);
 void sf_emit_each_end(struct sf_emitter *emitter, size_t each);
 
 /* End the outermost group, and the program, or a part that runs for each element. */

@@ -20,5 +20,5 @@ size_t sf_program_bytes(const struct sf_program *program) {
 bool sf_opcode_has_data(enum sf_opcode opcode) {
     enum sf_operands operands = sf_operands_of(opcode);
     return operands == SF_OPERANDS_FIELD_TEXT || operands == SF_OPERANDS_FIELD_OPERATOR ||
-           operands == SF_OPERANDS_FIELD_SET;
+           operands == SF_OPERANDS_FIELD_SET || operands == SF_OPERANDS_ANY;
 }

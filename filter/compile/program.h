@@ -63,6 +63,7 @@ enum sf_operands {
     SF_OPERANDS_GROUP,
     SF_OPERANDS_STORE,
     SF_OPERANDS_EACH, /* a field with [*], and a register for a truth */
+    SF_OPERANDS_ANY,  /* the same with several fields, whose slots are in the data */
     SF_OPERANDS_RETURN,
 };
 
@@ -97,7 +98,7 @@ struct sf_instruction {
     uint8_t indent : 7;   /* in listings: the depth of the group, modulo 128 */
     uint8_t truths;       /* at the end of a group: sf_truths */
     /* Conditions: how many instructions to skip when the group is decided. 0: do not check; SF_LAST: the program
-     * ends here. EACH: how many to skip after all elements. */
+     * ends here. EACH, ANY: how many to skip after all elements. */
     uint16_t jump;
     union {
         uint32_t slot;   /* of a field */
@@ -107,6 +108,7 @@ struct sf_instruction {
     union {
         uint32_t bytes;      /* of a text */
         uint32_t n_texts;    /* of a set */
+        uint32_t n_fields;   /* ANY */
         uint32_t other_slot; /* EQUAL_FIELDS, LOAD_FIELD, EACH */
         uint32_t right;      /* a register */
         /* COMPARE_NUMBER, EQUAL_NUMBER: the relation in the expression, for listings */
@@ -210,6 +212,14 @@ static inline struct sf_text sf_instruction_text(const struct sf_instruction *ip
     return (struct sf_text){sf_instruction_data(ip), ip->bytes};
 }
 
+/* The slot of a field of an ANY. */
+static inline uint32_t sf_any_slot(const struct sf_instruction *ip, uint32_t i) {
+    const char *slots = sf_instruction_data(ip); /* not aligned */
+    uint32_t slot;
+    memcpy(&slot, slots + i * sizeof slot, sizeof slot);
+    return slot;
+}
+
 /* The numbers of a set, which follow its texts. */
 static inline const struct sf_set_number *sf_set_numbers(const struct sf_instruction *ip) {
     const struct sf_set_text *texts = sf_instruction_data(ip);
@@ -217,7 +227,7 @@ static inline const struct sf_set_number *sf_set_numbers(const struct sf_instruc
     return numbers;
 }
 
-/* Whether instructions with this opcode have a text or set in the data. */
+/* Whether instructions with this opcode have a text, a set or slots in the data. */
 bool sf_opcode_has_data(enum sf_opcode opcode);
 
 size_t sf_program_bytes(const struct sf_program *program);

@@ -10,6 +10,7 @@
 
 /* More values than the objects in a payload of 64 KiB can have. Only the part in use takes up memory. */
 enum { N_CACHED_VALUES = 64 * SF_MAX_ELEMENTS };
+_Static_assert(N_CACHED_VALUES > SF_MAX_SEARCHES * SF_MAX_ELEMENTS, "the fields of an ANY fit");
 
 /* The elements that were found in the present payload, one field after the other. A full cache starts again. */
 struct sf_element_cache {
@@ -18,6 +19,7 @@ struct sf_element_cache {
     uint32_t n_slots;
     struct sf_value values[N_CACHED_VALUES];
     const char *texts[N_CACHED_VALUES];
+    uint32_t elements[N_CACHED_VALUES];
     struct sf_elements fields[]; /* by slot */
 };
 
@@ -28,11 +30,12 @@ struct walk {
     struct sf_elements *out;
     const struct sf_step *steps; /* that it follows */
     const struct sf_step *end;
+    const struct sf_step *last_any;      /* the last [*] among them, or else the first step */
     const struct sf_selector *selectors; /* selectors[i] is set if steps[i] is one */
     struct sf_text last; /* the value that was found last, as it stands in the document */
     uint32_t indexes[SF_MAX_STEPS]; /* of the present element in each list */
     uint32_t n_indexes;
-    /* for sf_elements_write_path: where to put the indexes of out->values[wanted] */
+    /* for sf_elements_write_path: where to put the indexes of the element `wanted` */
     uint32_t *wanted_indexes;
     uint32_t wanted;
 };
@@ -49,9 +52,6 @@ static void add_value(struct walk *walk, const char *start, const char *end) {
         out->is_cut = true;
         return;
     }
-    if (walk->wanted_indexes != NULL && out->n == walk->wanted) {
-        memcpy(walk->wanted_indexes, walk->indexes, sizeof walk->indexes);
-    }
     bool is_number = sf_json_is_number(start);
     struct sf_text text = sf_json_value_text(walk->json, start, end);
     out->values[out->n] = (struct sf_value){
@@ -59,7 +59,34 @@ static void add_value(struct walk *walk, const char *start, const char *end) {
         .bytes = (uint32_t)text.bytes,
         .state = (uint8_t)(SF_VALUE_UNCONVERTED | (is_number ? 0 : SF_VALUE_TEXT)),
     };
+    out->elements[out->n] = out->n_elements;
     out->texts[out->n++] = text.data;
+}
+
+/* The document has nothing for this step. */
+static void add_absent(struct walk *walk, const struct sf_step *step) {
+    walk->out->has_absent = true;
+    walk->out->lacks_list |= step <= walk->last_any;
+}
+
+static void count_element(struct walk *walk) {
+    if (walk->wanted_indexes != NULL && walk->out->n_elements == walk->wanted) {
+        memcpy(walk->wanted_indexes, walk->indexes, sizeof walk->indexes);
+    }
+    walk->out->n_elements++;
+}
+
+/* A member repeats the name of an earlier one. Forget what was collected in that one. */
+static void take_back(struct walk *walk, const struct sf_elements *before) {
+    struct sf_elements *out = walk->out;
+    walk->last.data = NULL;
+    out->is_repeated = true;
+    out->n = before->n;
+    out->n_elements = before->n_elements;
+    out->is_cut = before->is_cut;
+    out->lacks_list = before->lacks_list;
+    out->has_absent = before->has_absent;
+    out->has_null = before->has_null;
 }
 
 static const char *collect(struct walk *walk, const char *at, const struct sf_step *step);
@@ -71,6 +98,9 @@ static const char *collect_elements(struct walk *walk, const char *at, const str
     for (at = sf_json_skip_space(at + 1); *at != ']'; ++*index) {
         at = sf_json_skip_space(collect(walk, at, step + 1));
         at = *at == ',' ? sf_json_skip_space(at + 1) : at;
+        if (step == walk->last_any) {
+            count_element(walk);
+        }
     }
     walk->n_indexes--;
     return at + 1;
@@ -79,26 +109,24 @@ static const char *collect_elements(struct walk *walk, const char *at, const str
 /* Collect what is in one member or element of the container at `at`. Returns the end of the container. If several
  * members have this name, only the last one counts. */
 static const char *collect_one(struct walk *walk, const char *at, const struct sf_step *step) {
-    const uint32_t n = walk->out->n;
-    const bool is_cut = walk->out->is_cut;
-    const bool has_absent = walk->out->has_absent;
-    const bool has_null = walk->out->has_null;
+    const struct sf_elements before = *walk->out;
     bool is_found = false;
     struct sf_json_cursor item = sf_json_enter(at);
     for (uint32_t i = 0; sf_json_next(walk->json, &item); i++) {
         bool is_here = item.is_object ? sf_json_has_name(&item, step) : i == step->index;
-        if (is_here) {
-            walk->out->is_repeated |= is_found;
-            is_found = true;
-            walk->last.data = NULL;
-            walk->out->n = n;
-            walk->out->is_cut = is_cut;
-            walk->out->has_absent = has_absent;
-            walk->out->has_null = has_null;
+        if (!is_here) {
+            item.at = sf_json_skip_value(item.at);
+            continue;
         }
-        item.at = is_here ? collect(walk, item.at, step + 1) : sf_json_skip_value(item.at);
+        if (is_found) {
+            take_back(walk, &before);
+        }
+        is_found = true;
+        item.at = collect(walk, item.at, step + 1);
     }
-    walk->out->has_absent |= !is_found;
+    if (!is_found) {
+        add_absent(walk, step);
+    }
     return item.at;
 }
 
@@ -107,10 +135,11 @@ static const char *collect_selected(struct walk *walk, const char *at, const str
     const struct sf_selection selection =
         sf_select(walk->json, at, &walk->selectors[step - walk->steps]);
     walk->out->is_repeated |= selection.is_repeated;
+    walk->out->is_ambiguous |= selection.has_several;
     if (selection.element != NULL) {
         (void)collect(walk, selection.element, step + 1);
     } else {
-        walk->out->has_absent = true;
+        add_absent(walk, step);
     }
     return selection.end;
 }
@@ -128,7 +157,7 @@ static const char *collect(struct walk *walk, const char *at, const struct sf_st
     }
     bool is_member = step->type == SF_STEP_NAME || step->type == SF_STEP_QUOTED;
     if (*at != (is_member ? '{' : '[')) {
-        walk->out->has_absent = true;
+        add_absent(walk, step);
         walk->out->has_null |= *at == 'n';
         return sf_json_skip_value(at);
     }
@@ -140,11 +169,14 @@ static const char *collect(struct walk *walk, const char *at, const struct sf_st
 static void collect_path(struct walk *walk, const char *at, struct sf_text path) {
     struct sf_step steps[SF_MAX_STEPS];
     struct sf_selector selectors[SF_MAX_STEPS];
+    walk->last_any = steps;
     size_t n = 0;
     do {
         steps[n] = sf_path_next(&path);
         if (steps[n].type == SF_STEP_SELECTOR) {
             selectors[n] = sf_selector_of(&steps[n]);
+        } else if (steps[n].type == SF_STEP_ANY) {
+            walk->last_any = &steps[n];
         }
         n++;
     } while (path.bytes > 0 && n < SF_MAX_STEPS);
@@ -152,7 +184,7 @@ static void collect_path(struct walk *walk, const char *at, struct sf_text path)
     walk->end = steps + n;
     walk->selectors = selectors;
     (void)collect(walk, at, steps);
-    walk->steps = walk->end = NULL;
+    walk->steps = walk->end = walk->last_any = NULL;
     walk->selectors = NULL;
 }
 
@@ -187,6 +219,7 @@ static struct sf_elements *begin_field(struct sf_message *message, uint32_t slot
         .epoch = cache->epoch,
         .values = cache->values + cache->n_values,
         .texts = cache->texts + cache->n_values,
+        .elements = cache->elements + cache->n_values,
     };
     return &cache->fields[slot];
 }
@@ -202,6 +235,7 @@ static void collect_field(struct sf_message *message, uint32_t slot, struct walk
     walk->out = begin_field(message, slot);
     walk->out->is_list = list != NULL && *list == '[';
     walk->out->has_absent = !walk->out->is_list;
+    walk->out->lacks_list = !walk->out->is_list;
     if (walk->out->is_list) {
         collect_path(walk, list, path);
     }
@@ -218,11 +252,15 @@ struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot) 
     return elements;
 }
 
-void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t i,
+bool sf_elements_are_cached(const struct sf_message *message, const struct sf_elements *elements) {
+    return elements->epoch == message->elements->epoch;
+}
+
+void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t element,
                             struct sf_buffer *out) {
     uint32_t indexes[SF_MAX_STEPS] = {0};
     const struct sf_interned *field = field_at(message, slot);
-    struct walk walk = {.wanted_indexes = indexes, .wanted = i};
+    struct walk walk = {.wanted_indexes = indexes, .wanted = element};
     collect_field(message, slot, &walk);
     struct sf_text rest = {field->text, field->bytes};
     for (size_t n = 0; rest.bytes > 0;) {
@@ -248,7 +286,9 @@ void sf_elements_select(struct sf_message *message, uint32_t slot, uint32_t cont
     const struct sf_interned *field = field_at(message, slot);
     const char *at = container == SF_ROOT ? sf_json_skip_space(json->text)
                                           : sf_json_text_at(json, container).data;
-    struct sf_elements one = {.values = &message->values[slot], .texts = &message->texts[slot]};
+    struct sf_elements one = {.values = &message->values[slot],
+                              .texts = &message->texts[slot],
+                              .elements = &(uint32_t){0}};
     struct walk walk = {.json = json, .out = &one};
     if (at != NULL) {
         collect_path(&walk, at, from_selector((struct sf_text){field->text, field->bytes}));
@@ -259,6 +299,29 @@ void sf_elements_select(struct sf_message *message, uint32_t slot, uint32_t cont
     }
     message->touched[message->n_touched++] = slot;
     sf_json_set_found(json, field->number, walk.last, one.is_repeated);
+}
+
+bool sf_elements_are_ambiguous(struct sf_message *message, uint32_t slot, size_t *work) {
+    const struct sf_fields *fields = &message->schema->fields;
+    const struct sf_field field = sf_fields_at(fields, slot);
+    if (!sf_message_has_json(message) || !sf_field_is_path(&field)) {
+        return false;
+    }
+    if (field.source == SF_SOURCE_ELEMENTS) {
+        const struct sf_elements *list = &message->elements->fields[slot];
+        return sf_elements_are_cached(message, list) && list->is_ambiguous;
+    }
+    if (!message->json.found[sf_fields_path(fields, slot)].is_repeated) {
+        return false;
+    }
+    /* The cause may also be a repeated name. Only another walk can tell. */
+    struct sf_value value;
+    const char *text;
+    struct sf_elements one = {.values = &value, .texts = &text, .elements = &(uint32_t){0}};
+    struct walk walk = {.json = &message->json, .out = &one};
+    *work += message->json.bytes;
+    collect_path(&walk, sf_json_skip_space(message->json.text), field.name);
+    return one.is_ambiguous;
 }
 
 /* ---- memory ----------------------------------------------------------------------------------------------------- */

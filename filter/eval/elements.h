@@ -14,15 +14,19 @@
 enum { SF_MAX_ELEMENTS = 256 };
 
 struct sf_elements {
-    uint64_t epoch;   /* of the cache when they were found */
-    uint32_t n;       /* how many values there are */
-    bool is_list;     /* false: there is something else, or nothing */
-    bool has_absent;  /* somewhere there is no value, or no list */
-    bool has_null;    /* somewhere there is null */
-    bool is_cut;      /* the list has more than SF_MAX_ELEMENTS values */
-    bool is_repeated; /* a member on the way has the same name as another one */
+    uint64_t epoch;      /* of the cache when they were found */
+    uint32_t n;          /* how many values there are */
+    uint32_t n_elements; /* how many elements the last [*] stands for, with or without a value */
+    bool lacks_list;     /* somewhere there is no list for the last [*] */
+    bool is_list;        /* false: there is something else, or nothing */
+    bool has_absent;     /* somewhere there is no value, or no list */
+    bool has_null;       /* somewhere there is null */
+    bool is_cut;         /* the list has more than SF_MAX_ELEMENTS values */
+    bool is_repeated;    /* a member on the way has the same name as another one */
+    bool is_ambiguous;   /* several elements fit a selector on the way */
     struct sf_value *values;
     const char **texts;
+    uint32_t *elements; /* for each value, the number of its element: below n_elements */
 };
 
 /* Allocate the message's cache of elements, if any filter has a path with [*]. SF_OK or SF_E_NOMEM. */
@@ -34,12 +38,19 @@ void sf_elements_forget(struct sf_message *message);
 /* The values of a field with [*]. Valid until another such field is read. */
 struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot);
 
-/* Write the path of values[i], with an index for each [*]. */
-void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t i,
+/* Whether values are still valid after other fields were read. The cache has room for all fields of a filter. */
+bool sf_elements_are_cached(const struct sf_message *message, const struct sf_elements *elements);
+
+/* Write the path of a field in the element with this number, with an index for each [*]. */
+void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t element,
                             struct sf_buffer *out);
 
 /* Find the one value of a path with a selector and without [*], and put it into its slot. `container` is from
  * sf_paths_before_selector. Only once for each payload, which must be JSON. */
 void sf_elements_select(struct sf_message *message, uint32_t slot, uint32_t container);
+
+/* Whether a filter has read this field of the message, and several elements have fitted a selector in its path. Adds the
+ * number of bytes that it has read to *work. */
+bool sf_elements_are_ambiguous(struct sf_message *message, uint32_t slot, size_t *work);
 
 #endif

@@ -5,6 +5,7 @@
 #include "filter/eval/eval.h"
 
 #include "filter/compile/set.h"
+#include "filter/eval/any.h"
 #include "filter/eval/condition.h"
 #include "filter/eval/elements.h"
 #include "filter/model/operator.h"
@@ -116,6 +117,7 @@ static unsigned test_one(const struct sf_instruction *ip, struct sf_message *mes
     case SF_OP_IS_KNOWN:
     case SF_OP_HOLDS:
     case SF_OP_EACH:
+    case SF_OP_ANY:
     case SF_OP_LOAD_INTEGER:
     case SF_OP_LOAD_REAL:
     case SF_OP_LOAD_NONE:
@@ -320,6 +322,10 @@ static enum sf_truth run(const struct sf_instruction *ip, uint64_t bits, struct 
             continue;
         case SF_OP_EACH:
             registers->truths[ip->result] = (uint8_t)run_for_elements(ip, message, registers);
+            ip += ip->jump;
+            continue;
+        case SF_OP_ANY:
+            registers->truths[ip->result] = (uint8_t)sf_any_run(ip, message).truth;
             ip += ip->jump;
             continue;
         case SF_OP_BEGIN:

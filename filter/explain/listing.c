@@ -172,6 +172,12 @@ static void add_operands(struct listing *listing, const struct sf_instruction *i
         sf_buffer_print(out, " t%u", ip->result);
         add_field(listing, ip->other_slot);
         break;
+    case SF_OPERANDS_ANY:
+        sf_buffer_print(out, " t%u", ip->result);
+        for (uint32_t i = 0; i < ip->n_fields; i++) {
+            add_field(listing, sf_any_slot(ip, i));
+        }
+        break;
     case SF_OPERANDS_GROUP:
         if (ip->opcode == SF_OP_JOIN) { /* `deciding` is that of the outer group */
             sf_buffer_print(out, " %s", ip->deciding == SF_TRUE ? "and" : "or");
@@ -220,6 +226,7 @@ static bool is_negated(const struct sf_instruction *ip) {
     case SF_OP_JOIN:
     case SF_OP_STORE:
     case SF_OP_EACH:
+    case SF_OP_ANY:
     case SF_OP_RETURN:
         break;
     }
@@ -259,7 +266,8 @@ static void add_instruction(struct listing *listing, const struct sf_instruction
     if (ip->jump == SF_LAST) {
         sf_buffer_add_string(out, "last");
     } else if (ip->jump > 0) {
-        sf_buffer_print(out, "%s: %u", ip->opcode == SF_OP_EACH ? "then" : truth_name(ip->deciding),
+        const bool is_loop = ip->opcode == SF_OP_EACH || ip->opcode == SF_OP_ANY;
+        sf_buffer_print(out, "%s: %u", is_loop ? "then" : truth_name(ip->deciding),
                         index + ip->jump);
     }
     sf_buffer_add_char(out, '\n');

@@ -134,6 +134,16 @@ size_t sf_path_elements_start(struct sf_text path) {
     return path.bytes;
 }
 
+struct sf_text sf_path_to_element(struct sf_text path) {
+    struct sf_text element = {path.data, 0};
+    for (struct sf_text rest = path; rest.bytes > 0;) {
+        if (sf_path_next(&rest).type == SF_STEP_ANY) {
+            element.bytes = path.bytes - rest.bytes;
+        }
+    }
+    return element;
+}
+
 size_t sf_path_count_selectors(struct sf_text path) {
     size_t n = 0;
     while (path.bytes > 0) {

@@ -71,6 +71,9 @@ size_t sf_path_count_selectors(struct sf_text path);
 /* Where the first [*] of a path is; path.bytes: there is none. */
 size_t sf_path_elements_start(struct sf_text path);
 
+/* A path up to the end of its last [*]; empty: there is none. */
+struct sf_text sf_path_to_element(struct sf_text path);
+
 /* ---- tree ------------------------------------------------------------------------------------------------------- */
 
 /* Paths in the tree are numbered. */

@@ -23,6 +23,7 @@ enum sf_kind sf_node_kind(const struct sf_node *node) {
     case SF_NODE_IN:
     case SF_NODE_LIKE:
     case SF_NODE_TEXT:
+    case SF_NODE_ANY:
         break;
     }
     return SF_KIND_CONDITION;
@@ -43,6 +44,7 @@ enum sf_reading sf_node_reading(const struct sf_node *node) {
     case SF_NODE_OR:
     case SF_NODE_AND:
     case SF_NODE_NOT:
+    case SF_NODE_ANY:
         return SF_READS_TRUTH;
     case SF_NODE_SIGN:
     case SF_NODE_ARITHMETIC:
@@ -64,11 +66,20 @@ enum sf_reading sf_node_reading(const struct sf_node *node) {
     return SF_READS_TEXT;
 }
 
+const struct sf_node *sf_node_find_elements(const struct sf_node *node) {
+    const struct sf_node *found = sf_node_has_elements(node) ? node : NULL;
+    for (const struct sf_node *child = node->first; child != NULL && found == NULL;
+         child = child->next) {
+        found = sf_node_find_elements(child);
+    }
+    return found;
+}
+
 const struct sf_node *sf_node_elements(const struct sf_node *condition) {
     bool is_made_of_conditions = condition->type == SF_NODE_OR || condition->type == SF_NODE_AND ||
                                  condition->type == SF_NODE_NOT;
-    if (sf_node_has_elements(condition)) {
-        return condition;
+    if (sf_node_has_elements(condition) || condition->type == SF_NODE_ANY) {
+        return sf_node_find_elements(condition);
     }
     const struct sf_node *child = is_made_of_conditions ? NULL : condition->first;
     while (child != NULL && !sf_node_has_elements(child)) {

@@ -29,6 +29,7 @@ enum sf_node_type {
     SF_NODE_TEXT,       /* CONTAINS and similar: text; operand; one child */
     SF_NODE_SIGN,       /* one child */
     SF_NODE_ARITHMETIC, /* two children */
+    SF_NODE_ANY,        /* one child: a condition in which each [*] is the same element */
 };
 
 struct sf_node {
@@ -68,7 +69,11 @@ static inline bool sf_node_has_elements(const struct sf_node *node) {
     return node->type == SF_NODE_FIELD && node->field.source == SF_SOURCE_ELEMENTS;
 }
 
-/* The field with [*] that a condition compares: then it holds if it does for any element. NULL: there is none. */
+/* The first field with [*] that `node` reads. NULL: there is none. */
+const struct sf_node *sf_node_find_elements(const struct sf_node *node);
+
+/* The field with [*] that a condition compares, or the first in an ANY: then it holds if it does for any element. NULL:
+ * there is none. */
 const struct sf_node *sf_node_elements(const struct sf_node *condition);
 
 /* Whether strict_integers applies to an operand. It does for names, but not for those in the payload, and not for

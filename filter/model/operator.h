@@ -32,7 +32,7 @@ struct sf_operator {
     struct sf_number (*calculate)(struct sf_number left, struct sf_number right);
 };
 
-/* Whether it is written like a function of its two operands, as BIT(x, n) is. */
+/* Whether it is written like a function of its operands, as BIT(x, n) is. */
 static inline bool sf_operator_is_call(const struct sf_operator *op) {
     return op->level == SF_LEVEL_OPERAND;
 }

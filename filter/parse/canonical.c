@@ -286,6 +286,11 @@ static void write_sql(struct sf_buffer *buffer, const struct sf_node *node) {
     case SF_NODE_ARITHMETIC:
         write_arithmetic(buffer, node);
         break;
+    case SF_NODE_ANY:
+        sf_buffer_add_string(buffer, "ANY(");
+        write_sql(buffer, node->first);
+        sf_buffer_add_char(buffer, ')');
+        break;
     case SF_NODE_BETWEEN:
     case SF_NODE_IN:
     case SF_NODE_LIKE:

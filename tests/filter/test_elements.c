@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Elements of lists: paths with [*] and [key:value]. */
+ * Elements of lists: paths with [*] and [key:value], and ANY. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -312,6 +312,133 @@ static void test_many_lists_in_one_message(void) {
     sf_schema_free(schema);
 }
 
+/* ---- ANY ---- */
+
+#define PERSON "ANY([*].l = 'person' AND [*].c > 0.8)"
+
+static void test_any_asks_one_element_for_the_whole_condition(void) {
+    static const struct row rows[] = {
+        {"sql:" PERSON, "[{\"l\":\"person\",\"c\":0.9},{\"l\":\"person\",\"c\":0.5}]", SF_TRUE},
+        {"sql:" PERSON, "[{\"l\":\"person\",\"c\":0.5},{\"l\":\"car\",\"c\":0.9}]", SF_FALSE},
+        {"sql:" PERSON, "[{\"l\":\"car\"}]", SF_FALSE},
+        {"sql:" PERSON, "[{\"l\":\"person\"},null,{\"c\":1}]", SF_UNKNOWN},
+        {"sql:" PERSON, "[]", SF_FALSE},
+        {"sql:" PERSON, "{}", SF_UNKNOWN},
+        {"sql:NOT " PERSON, "[]", SF_TRUE},
+        {"sql:" PERSON " IS NULL", "null", SF_TRUE},
+        {"sql:" PERSON " IS NULL", "[", SF_UNKNOWN},
+        {"sql:ANY([*] <> 'dog')", "[\"cat\",\"dog\"]", SF_TRUE},
+        {"sql:ANY([*] <> 'dog')", "[\"dog\"]", SF_FALSE},
+        {"sql:ANY(.l[*].ack IS NULL)", "{}", SF_UNKNOWN},
+        {"sql:ANY(.l[*].ack IS NULL)", "{\"l\":[{\"ack\":1},{}]}", SF_TRUE},
+        {"sql:ANY(.l[*].q * .l[*].p > .max)", "{\"l\":[{\"q\":3,\"p\":4}],\"max\":11}", SF_TRUE},
+        {"sql:ANY(.l[*].q * .l[*].p > .max)", "{\"l\":[{\"q\":3,\"p\":4}],\"max\":12}", SF_FALSE},
+        {"sql:ANY([*].s[*] > 1)", "[{\"s\":[1]},{},{\"s\":[2]}]", SF_TRUE},
+        {"sql:ANY([*].s[*] > 2)", "[{\"s\":[1]},{},{\"s\":[2]}]", SF_UNKNOWN},
+        {"sql:ANY([*].s[*] > 2)", "[{\"s\":5,\"s\":[3,4],\"s\":[1]}]", SF_FALSE},
+        {"sql:any IS NULL AND LOWER(ANY) IS NULL", "{}", SF_TRUE},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+static void test_any_tests_the_first_256_elements(void) {
+    CHECK(evaluate_long("sql:ANY(.z[*] = 5)", 256, "0") == SF_TRUE, "%s", "the last of 256");
+    CHECK(evaluate_long("sql:ANY(.z[*] = 6)", 256, "0") == SF_FALSE, "%s", "none of 256");
+    CHECK(evaluate_long("sql:ANY(.z[*] = 5)", 257, "0") == SF_UNKNOWN, "%s", "one more");
+    CHECK(evaluate_long("sql:ANY(.z[*] = 5)", 257, "null") == SF_UNKNOWN, "%s", "null counts");
+}
+
+/* `reason` is a part of the error. NULL: the expression is accepted. */
+static void check_refusal(const char *expression, const char *reason) {
+    struct engine_result result = {0};
+    const char *wrong =
+        engine_run(NULL, expression, strlen(expression), &(struct ref_message){0}, &result);
+    CHECK(wrong == NULL, "%s: %s", expression, wrong);
+    CHECK(reason == NULL ? result.status == SF_OK : strstr(result.error.text, reason) != NULL,
+          "%s: %s", expression, result.error.text);
+}
+
+static void test_any_says_what_it_does_not_take(void) {
+    check_refusal("sql:ANY(.d, .a = 1)", "one condition, as in ANY(");
+    check_refusal("sql:ANY(ANY(.d[*] = 1))", "inside another one");
+    check_refusal("sql:ANY(.d[*] = .e[*])", "one list");
+    check_refusal("sql:ANY(.d[*].a = 1 AND .d[*].z[*] = 1)", "one list");
+    check_refusal("sql:ANY(.d[*].a = 1 AND .b = 1)", "put others outside");
+    check_refusal("sql:ANY(.d[*].a = 1 AND .b)", "put others outside");
+    check_refusal("sql:ANY(.d[*] = (.s CONTAINS 'x'))", "put others outside");
+    check_refusal("sql:.x = ANY(.d[*])", ".a[*] = 'x' searches a list");
+    check_refusal("sql:ANY(LOWER(.d[*]) = 'x')", "LOWER takes");
+    check_refusal("sql:.e[*] = ANY(.d[*] = 1)", "one [*] only");
+}
+
+static void check_repeated(const char *part, int n, const char *reason) {
+    char text[1000] = "sql:ANY(0 < [*].first";
+    size_t bytes = strlen(text);
+    for (int i = 0; i < n; i++) {
+        bytes += (size_t)snprintf(text + bytes, sizeof text - bytes, "%s%d", part, i);
+    }
+    text[bytes] = ')';
+    check_refusal(text, reason);
+}
+
+static void test_what_any_repeats_counts_against_the_limits(void) {
+    check_repeated(" AND 0 < [*].k", 15, NULL);
+    check_repeated(" AND 0 < [*].k", 16, "16 searches");
+    check_repeated(" * ", 62, NULL);
+    check_repeated(" * ", 63, "each inside ANY counts 8 times");
+}
+
+static void test_explanations_of_any(void) {
+    check_explanation("sql:" PERSON, "[{\"c\":0},{\"l\":\"person\",\"c\":0.9}]",
+                      PERSON " is true: [1].l is 'person'; [1].c is '0.9'\n");
+    check_explanation("sql:" PERSON, "[{\"c\":0},{\"l\":\"person\"}]",
+                      PERSON " is unknown: [1].l is 'person'; [1].c is missing or null\n");
+    check_explanation("sql:" PERSON, "[{\"c\":0}]", PERSON " is false: no element fits\n");
+    check_explanation("sql:" PERSON, "{}", PERSON " is unknown: the payload is not a list\n");
+    check_explanation("sql:ANY(1 / [*] > 1)", "[2,0]",
+                      "ANY(1 / [*] > 1) is unknown: [1] is '0'; 1 / [*] divides by zero\n");
+    check_explanation("sql:ANY([*] IN (1, 2))", "[\"x\"]",
+                      "ANY([*] IN (1, 2)) is unknown: [0] is 'x', which is not a number\n");
+    check_explanation(
+        "sql:ANY([*][*] = 1)", "[[2],3]",
+        "ANY([*][*] = 1) is unknown: no element fits, and an inner list is missing\n");
+}
+
+/* Each filter reads the same first member, and one of its own. A message cannot keep all of them at once. */
+static void test_any_among_many_lists(void) {
+    enum { N_MEMBERS = 70, N_ELEMENTS = 256 };
+    static char payload[N_ELEMENTS * (2 * N_MEMBERS + 4) + 2];
+    size_t bytes = 0;
+    for (int i = 0; i < N_ELEMENTS; i++) {
+        bytes += (size_t)sprintf(payload + bytes, "%c[1", i == 0 ? '[' : ',');
+        for (int k = 0; k < N_MEMBERS; k++) {
+            bytes += (size_t)sprintf(payload + bytes, ",2");
+        }
+        payload[bytes++] = ']';
+    }
+    payload[bytes++] = ']';
+    struct sf_schema *schema = sf_schema_new();
+    REQUIRE(schema != NULL, "%s", "memory");
+    struct sf_filter *filters[N_MEMBERS] = {NULL};
+    for (int i = 0; i < N_MEMBERS; i++) {
+        char text[64];
+        snprintf(text, sizeof text, "sql:ANY([*][0] = 1 AND [*][%d] = 2)", i + 1);
+        REQUIRE(sf_compile(schema, NULL, text, strlen(text), &filters[i], NULL) == SF_OK, "%s",
+                text);
+    }
+    struct sf_message *message = sf_message_new(schema);
+    REQUIRE(message != NULL, "%s", "memory");
+    sf_message_set_payload(message, payload, bytes);
+    for (int i = 0; i < N_MEMBERS; i++) {
+        CHECK(sf_eval(filters[i], message) == SF_TRUE, "member %d", i + 1);
+    }
+    sf_message_free(message);
+    for (int i = 0; i < N_MEMBERS; i++) {
+        sf_filter_unref(filters[i]);
+    }
+    sf_schema_free(schema);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_comparison_holds_for_any_element),
@@ -327,6 +454,12 @@ int main(int argc, char **argv) {
         TEST(test_explanations_name_the_element_that_decided),
         TEST(test_a_list_that_is_there_is_not_noted_as_missing),
         TEST(test_many_lists_in_one_message),
+        TEST(test_any_asks_one_element_for_the_whole_condition),
+        TEST(test_any_tests_the_first_256_elements),
+        TEST(test_any_says_what_it_does_not_take),
+        TEST(test_what_any_repeats_counts_against_the_limits),
+        TEST(test_explanations_of_any),
+        TEST(test_any_among_many_lists),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

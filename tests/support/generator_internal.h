@@ -22,8 +22,9 @@ struct generator {
     uint64_t spelling;
     char *text;
     size_t bytes;
-    size_t budget; /* how many more operators */
-    bool is_rule;  /* it can read the client */
+    size_t budget;       /* how many more operators */
+    bool is_rule;        /* it can read the client */
+    const char *element; /* inside an ANY: the path to its elements */
 };
 
 /* Random numbers below n. The "spell" functions must not change the meaning of the expression. */
@@ -34,6 +35,10 @@ bool gen_spell_chance(struct generator *g, size_t percent);
 
 void gen_put_bytes(struct generator *g, const char *text, size_t bytes);
 void gen_put(struct generator *g, const char *text);
+
+/* A path that ends with [*], and one of its members. Payloads often have both. */
+const char *gen_element(struct generator *g);
+const char *gen_member(struct generator *g);
 
 /* Write $payload or a path. */
 void gen_path(struct generator *g, bool is_sql);

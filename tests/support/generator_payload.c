@@ -99,6 +99,17 @@ static void put_selector(struct generator *g, bool is_sql) {
     gen_put(g, "]");
 }
 
+const char *gen_element(struct generator *g) {
+    static const char *const paths[] = {".a[*]",    ".b[*]",   "[*]",        ".a[*][*]",
+                                        "[*].b[*]", ".a.b[*]", ".a[*].a[*]", "[*][a:5].b[*]"};
+    return paths[gen_pick(g, gen_chance(g, 70) ? 2 : COUNT(paths))];
+}
+
+const char *gen_member(struct generator *g) {
+    static const char *const members[] = {".a", ".b", "", ".c", "[0]", ".b.a", "[a:5].b"};
+    return members[gen_pick(g, gen_chance(g, 80) ? 3 : COUNT(members))];
+}
+
 void gen_path(struct generator *g, bool is_sql) {
     if (gen_chance(g, 15)) { /* other paths hardly ever reach the value of a chosen element */
         gen_put(g, gen_chance(g, 50) ? ".a" : ".b");

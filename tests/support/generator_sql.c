@@ -128,7 +128,7 @@ static void put_field(struct generator *g) {
     } else if (gen_chance(g, 5)) {
         put_token(g, gen_level(g));
     } else if (gen_chance(g, 2)) {
-        static const char *const unreserved[] = {"mod", "BIT", "age", "EPOCH", "floor"};
+        static const char *const unreserved[] = {"mod", "BIT", "age", "EPOCH", "floor", "any"};
         put_token(g, unreserved[gen_pick(g, COUNT(unreserved))]);
     } else if (gen_chance(g, 25)) {
         put_white_space(g, would_join(g, '.'));
@@ -149,7 +149,10 @@ static void put_function(struct generator *g, const char *function) {
 
 static void put_name(struct generator *g) {
     size_t n = open(g, LEVEL_FACTOR, LEVEL_FACTOR);
-    if (gen_chance(g, 6)) {
+    if (gen_chance(g, g->element != NULL ? 90 : 3)) {
+        put_token(g, g->element != NULL && gen_chance(g, 98) ? g->element : gen_element(g));
+        gen_put(g, gen_member(g));
+    } else if (gen_chance(g, 6)) {
         put_function(g, gen_chance(g, 50) ? "LOWER" : "UPPER");
     } else {
         put_field(g);
@@ -496,6 +499,21 @@ static void put_not(struct generator *g, enum level place) {
     close(g, n);
 }
 
+static void put_same_element(struct generator *g) {
+    const char *outer = g->element;
+    g->element = gen_element(g);
+    g->budget += 3; /* without a budget, conditions are constants, which ANY refuses */
+    put_keyword(g, "ANY");
+    put_token(g, "(");
+    if (gen_chance(g, 40)) {
+        put_junction(g, LEVEL_OR);
+    } else {
+        put_condition(g, LEVEL_OR);
+    }
+    put_token(g, ")");
+    g->element = outer;
+}
+
 static void put_constant_condition(struct generator *g) {
     static const char *const keywords[] = {"TRUE", "FALSE", "NULL"};
     size_t n = open(g, LEVEL_FACTOR, LEVEL_FACTOR);
@@ -514,7 +532,9 @@ static void put_condition(struct generator *g, enum level place) {
     }
     g->budget--;
     size_t way = gen_pick(g, 100);
-    if (way < 22) {
+    if (gen_chance(g, g->element == NULL ? 6 : 1)) {
+        put_same_element(g);
+    } else if (way < 22) {
         put_junction(g, place);
     } else if (way < 30) {
         put_not(g, place);

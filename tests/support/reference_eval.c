@@ -475,9 +475,7 @@ struct question {
 
 static enum sf_truth any_from(struct question *question, struct ref_step *step) {
     bool is_number = false;
-    while (step != NULL && !step->is_any) {
-        step = step->next;
-    }
+    step = ref_next_any(step);
     if (step == NULL) {
         bool is_there = payload_of(&question->context, question->list, &is_number).text != NULL;
         question->n_values += is_there ? 1 : 0;
@@ -533,7 +531,44 @@ static enum sf_truth truth_for_lists(const struct context *context, const struct
                                  : any(context, node, list, plain_truth_of);
 }
 
+/* Give all paths with [*] in `node` the indexes that `list` has now. */
+static void copy_indexes(const struct ref_node *node, const struct ref_node *list) {
+    if (node == NULL) {
+        return;
+    }
+    const struct ref_step *from = list->steps;
+    for (struct ref_step *to = node->steps; ref_next_any(to) != NULL; to = to->next) {
+        to->index = from->index;
+        from = from->next;
+    }
+    copy_indexes(node->left, list);
+    copy_indexes(node->right, list);
+    copy_indexes(node->third, list);
+}
+
+/* ANY. Unlike any_from, it counts elements without a value too, and asks nothing where there is no list. */
+static enum sf_truth same_element_from(struct question *question, struct ref_step *step) {
+    step = ref_next_any(step);
+    if (step == NULL) {
+        copy_indexes(question->node, question->list);
+        return ++question->n_values > 256 ? SF_UNKNOWN
+                                          : truth_of(&question->context, question->node);
+    }
+    int64_t length = ref_list_length(question->context.message->payload, question->list, step);
+    enum sf_truth answer = length < 0 ? SF_UNKNOWN : SF_FALSE;
+    for (step->index = 0; (int64_t)step->index < length; step->index++) {
+        answer = or (answer, same_element_from(question, step->next));
+    }
+    return answer;
+}
+
 static enum sf_truth truth_of(const struct context *context, const struct ref_node *node) {
+    if (node->op == REF_OP_ANY) {
+        struct question question = {
+            .context = *context, .node = node->left, .list = ref_first_list(node)};
+        question.context.has_element = true;
+        return same_element_from(&question, question.list->steps);
+    }
     const struct ref_node *list = context->has_element ? NULL : list_of(node);
     enum sf_truth answer =
         list != NULL ? truth_for_lists(context, node, list) : plain_truth_of(context, node);

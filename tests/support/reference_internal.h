@@ -65,6 +65,7 @@ enum ref_op {
     REF_OP_NOT,
     REF_OP_AND,
     REF_OP_OR,
+    REF_OP_ANY, /* left */
     /* kv: text is the name of a User Property, or left something else that is read, right the value (a string or a
      * number); tag: text is the tag */
     REF_OP_KV_EQ,
@@ -162,6 +163,12 @@ int64_t ref_list_length(struct ref_text payload, const struct ref_node *node,
 
 /* Whether `node` is a path with [*]. */
 bool ref_has_list(const struct ref_node *node);
+
+/* The first path with [*] in an expression. NULL: there is none. */
+const struct ref_node *ref_first_list(const struct ref_node *node);
+
+/* The first [*] from this step on. NULL: there is none. */
+struct ref_step *ref_next_any(struct ref_step *step);
 
 /* Whether the payload may have a value for a REF_OP_PAYLOAD, but cannot be read. */
 bool ref_payload_is_unknown(struct ref_text payload, const struct ref_node *node);

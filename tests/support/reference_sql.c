@@ -80,26 +80,37 @@ static bool is_name(const struct ref_node *node) {
     return node->kind == REF_NAME;
 }
 
-static bool reads_list(const struct ref_node *node) {
-    return node != NULL && (ref_has_list(node) || reads_list(node->left) ||
-                            reads_list(node->right) || reads_list(node->third));
+const struct ref_node *ref_first_list(const struct ref_node *node) {
+    if (node == NULL || ref_has_list(node)) {
+        return node;
+    }
+    const struct ref_node *found = ref_first_list(node->left);
+    found = found != NULL ? found : ref_first_list(node->right);
+    return found != NULL ? found : ref_first_list(node->third);
+}
+
+struct ref_step *ref_next_any(struct ref_step *step) {
+    while (step != NULL && !step->is_any) {
+        step = step->next;
+    }
+    return step;
 }
 
 /* If one operand is a path with [*], there can be none in the others. */
 static void need_one_list(struct ref_parser *parser, const struct ref_node *node) {
     const struct ref_node *const operands[] = {node->left, node->right, node->third};
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < 3 && !parser->is_in_any; i++) {
         for (size_t j = 0; j < 3; j++) {
             ref_note(parser,
                      i == j || operands[i] == NULL || !ref_has_list(operands[i]) ||
-                         !reads_list(operands[j]),
+                         ref_first_list(operands[j]) == NULL,
                      SF_E_KIND);
         }
     }
 }
 
 static void need_single(struct ref_parser *parser, const struct ref_node *node) {
-    ref_note(parser, !ref_has_list(node), SF_E_KIND);
+    ref_note(parser, parser->is_in_any || !ref_has_list(node), SF_E_KIND);
 }
 
 static void need_numeric(struct ref_parser *parser, const struct ref_node *node) {
@@ -149,6 +160,57 @@ static struct ref_node *arithmetic(struct ref_parser *parser, enum ref_op op, st
 static bool is_word(const struct ref_token *token, const char *word) {
     return token->type == REF_TOKEN_NAME && !token->quoted && token->text.bytes == strlen(word) &&
            strncasecmp(token->text.text, word, token->text.bytes) == 0;
+}
+
+/* Whether two paths are the same up to their last [*]. */
+static bool have_same_elements(struct ref_step *a, struct ref_step *b) {
+    for (; ref_next_any(a) != NULL && ref_next_any(b) != NULL; a = a->next, b = b->next) {
+        if (a->is_any != b->is_any || a->is_index != b->is_index || a->index != b->index ||
+            !ref_equal(a->name, b->name) || !ref_equal(a->value, b->value)) {
+            return false;
+        }
+    }
+    return ref_next_any(a) == NULL && ref_next_any(b) == NULL;
+}
+
+static bool is_test(const struct ref_node *node) {
+    return node->kind == REF_CONDITION && node->left != NULL;
+}
+
+/* Each condition in an ANY must read the elements of `list`. */
+static void need_element(struct ref_parser *parser, const struct ref_node *node,
+                         const struct ref_node *list, bool is_joined) {
+    if (node == NULL) {
+        return;
+    }
+    const bool joins = node->op == REF_OP_AND || node->op == REF_OP_OR || node->op == REF_OP_NOT;
+    ref_note(parser, !(is_joined || is_test(node)) || ref_first_list(node) != NULL, SF_E_KIND);
+    ref_note(parser, !ref_has_list(node) || have_same_elements(node->steps, list->steps),
+             SF_E_KIND);
+    need_element(parser, node->left, list, joins);
+    need_element(parser, node->right, list, joins);
+    need_element(parser, node->third, list, joins);
+}
+
+/* After ANY: "(" expression ")" */
+static struct ref_node *parse_any(struct ref_parser *parser) {
+    struct ref_node *node = ref_node(parser->filter, REF_OP_ANY, REF_CONDITION);
+    const bool is_nested = parser->is_in_any;
+    count_operator(parser);
+    enter(parser);
+    ref_advance(parser);
+    const size_t n_outside = parser->n_operators;
+    parser->is_in_any = true;
+    node->left = parse_or(parser);
+    parser->is_in_any = is_nested;
+    close_parenthesis(parser);
+    parser->nesting--;
+    for (size_t n = 7 * (parser->n_operators - n_outside); n > 0; n--) { /* each counts 8 times */
+        count_operator(parser);
+    }
+    ref_note(parser, !is_nested && is_test(node->left), SF_E_KIND);
+    need_element(parser, node->left, ref_first_list(node), false);
+    return node;
 }
 
 /* After BIT: "(" sum "," sum ")" */
@@ -225,6 +287,9 @@ static struct ref_node *parse_primary(struct ref_parser *parser) {
         ref_advance(parser);
         if (is_word(&token, "bit") && is_token(parser, REF_TOKEN_SYMBOL, "(")) {
             return parse_bit(parser);
+        }
+        if (is_word(&token, "any") && is_token(parser, REF_TOKEN_SYMBOL, "(")) {
+            return parse_any(parser);
         }
         node = parse_function(parser, &token);
         if (node == NULL) {

@@ -29,6 +29,21 @@ static bool is_set_valid(const struct sf_program *program, const struct sf_instr
     return true;
 }
 
+static bool is_loop_valid(const struct sf_program *program, const struct sf_instruction *ip) {
+    return ip->result < program->n_truths && ip->jump > 1 && ip->jump != SF_LAST &&
+           ip[ip->jump - 1].opcode == SF_OP_RETURN;
+}
+
+static bool are_slots_valid(const struct sf_program *program, const struct sf_instruction *any,
+                            uint32_t n_slots) {
+    bool are_valid = any->n_fields > 0 && any->n_fields <= SF_MAX_SEARCHES &&
+                     is_in_data(program, any, any->n_fields * sizeof(uint32_t));
+    for (uint32_t i = 0; are_valid && i < any->n_fields; i++) {
+        are_valid = sf_any_slot(any, i) < n_slots;
+    }
+    return are_valid;
+}
+
 static bool are_operands_valid(const struct sf_program *program, const struct sf_instruction *ip,
                                uint32_t n_slots) {
     switch (sf_operands_of((enum sf_opcode)ip->opcode)) {
@@ -66,8 +81,9 @@ static bool are_operands_valid(const struct sf_program *program, const struct sf
     case SF_OPERANDS_TRUTH:
         return ip->left < program->n_truths;
     case SF_OPERANDS_EACH:
-        return ip->result < program->n_truths && ip->other_slot < n_slots && ip->jump > 1 &&
-               ip->jump != SF_LAST && ip[ip->jump - 1].opcode == SF_OP_RETURN;
+        return is_loop_valid(program, ip) && ip->other_slot < n_slots;
+    case SF_OPERANDS_ANY:
+        return is_loop_valid(program, ip) && are_slots_valid(program, ip, n_slots);
     case SF_OPERANDS_STORE:
         return ip->result < program->n_truths && ip->outer_depth < program->n_depths;
     case SF_OPERANDS_GROUP:

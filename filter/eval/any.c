@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/eval/any.h"
+
+#include "filter/eval/elements.h"
+#include "filter/eval/eval.h"
+
+/* A field of an ANY. Its list has no value for an element that lacks the field. */
+struct column {
+    struct sf_value *slot;
+    const char **slot_text;
+    const struct sf_elements *list;
+    uint32_t next; /* the first value of the list that was not loaded yet */
+};
+
+static struct column open_column(struct sf_message *message, uint32_t slot) {
+    return (struct column){&message->values[slot], &message->texts[slot],
+                           sf_elements_read(message, slot), 0};
+}
+
+/* Elements must come in ascending order, and no value may be skipped. */
+static inline void load(struct column *column, uint32_t element) {
+    const struct sf_elements *list = column->list;
+    const uint32_t next = column->next;
+    if (next < list->n && list->elements[next] == element) {
+        *column->slot = list->values[next];
+        *column->slot_text = list->texts[next];
+        column->next++;
+    } else {
+        *column->slot = sf_value_absent();
+    }
+}
+
+static inline void load_next(struct column *columns, size_t n, uint32_t element) {
+    for (struct column *column = columns; column < columns + n; column++) {
+        if ((column->slot->state & (SF_VALUE_ABSENT | SF_VALUE_UNCONVERTED)) == 0) {
+            column->list->values[column->next - 1] =
+                *column->slot; /* keep the number for the next filter */
+        }
+        load(column, element);
+    }
+}
+
+struct sf_any sf_any_run(const struct sf_instruction *any, struct sf_message *message) {
+    struct column columns[SF_MAX_SEARCHES];
+    const uint32_t n_columns = any->n_fields;
+    do { /* a later field may find the cache full, and empty it */
+        columns[0] = open_column(message, sf_any_slot(any, 0));
+        for (uint32_t i = 1; i < n_columns; i++) {
+            columns[i] = open_column(message, sf_any_slot(any, i));
+        }
+    } while (!sf_elements_are_cached(message, columns[0].list));
+
+    const struct sf_elements *list = columns[0].list;
+    const bool is_cut = list->n_elements > SF_MAX_ELEMENTS;
+    const uint32_t n = is_cut ? SF_MAX_ELEMENTS : list->n_elements;
+    struct sf_any result = {.truth = is_cut || list->lacks_list ? SF_UNKNOWN : SF_FALSE,
+                            .element = SF_NO_ELEMENT};
+    for (uint32_t element = 0; element < n && result.truth != SF_TRUE; element++) {
+        load_next(columns, n_columns, element);
+        const enum sf_truth own = sf_run_fast(any + 1, message);
+        if (own == SF_FALSE) {
+            result.has_false = !is_cut;
+        } else if (own != result.truth) {
+            result.truth = own;
+            result.element = element;
+        }
+    }
+    load_next(columns, n_columns, SF_NO_ELEMENT);
+    return result;
+}
+
+void sf_any_load(const struct sf_instruction *any, struct sf_message *message, uint32_t element) {
+    for (uint32_t i = 0; i < any->n_fields; i++) {
+        struct column column = open_column(message, sf_any_slot(any, i));
+        while (column.next < column.list->n && column.list->elements[column.next] < element) {
+            column.next++;
+        }
+        load(&column, element);
+    }
+}
