@@ -138,6 +138,19 @@ static void test_json_has_numbers_of_any_length(void) {
     }
 }
 
+/* The reader takes several bytes of a string, an escape or an indentation at once. */
+static void test_json_has_any_byte_at_any_place(void) {
+    char text[] = "{\n                    \"a\":\"\\u09aF\xC3\xA9 and over sixteen bytes\"}";
+    for (size_t at = 0; at < sizeof text - 1; at++) {
+        for (int n = 0; n < 256; n++) { /* the last turn restores the byte */
+            text[at] = (char)(text[at] + 1);
+            bool is_json = false;
+            const char *wrong = json_disagreement(text, sizeof text - 1, &is_json);
+            REQUIRE(wrong == NULL, "%s: %s", text, wrong);
+        }
+    }
+}
+
 static void test_json_has_no_nul(void) {
     static const struct {
         bool is_json;
@@ -339,6 +352,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_json_is_what_rfc_8259_says),
         TEST(test_json_has_numbers_of_any_length),
+        TEST(test_json_has_any_byte_at_any_place),
         TEST(test_json_has_no_nul),
         TEST(test_json_agrees_with_jansson_on_random_documents),
         TEST(test_json_reads_what_is_made_to_be_slow),
