@@ -29,7 +29,7 @@ THROWING = PROGRAM.replace('console.log(job)', f"if (job === '{BAD_JOB}') throw 
 SLOW = PROGRAM.replace('console.log(job)', 'console.log(job); await new Promise((end) => (globalThis.end ??= end))')
 SLOW += """process.on('SIGUSR2', () => {
     end();
-    setImmediate(() => (client.publish('over', 'over'), console.error('over')));
+    setImmediate(() => client.publish('over', ''));
 });"""
 
 skip_without('node')
@@ -220,15 +220,12 @@ def test_a_failed_job_stays_queued_if_its_publish_is_denied(tmp_path):
 @pytest.mark.parametrize('ends_offline', [True, False])
 def test_a_job_from_before_a_crash_does_not_acknowledge_a_later_one(ends_offline):
     site = Site('log_type all\n')
-    worker = Worker(site, STARTS[0], SLOW)
+    worker = Worker(site, STARTS[0], SLOW + ("client.on('close', () => end());" if ends_offline else ''))
     site.save()
     jobs = site.order(1)
     site.await_only(jobs)
     site.stop(signal.SIGKILL)
     worker.log.await_line('ECONNREFUSED')
-    if ends_offline:
-        worker.process.send_signal(signal.SIGUSR2)
-        worker.log.await_line('over')
     worker.process.send_signal(signal.SIGSTOP)
     site.start()
     [later] = site.order(1)  # it gets the packet identifier of the first
