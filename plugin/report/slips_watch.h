@@ -35,8 +35,9 @@ struct slips_watch {
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;
     unsigned looked_at;
-    size_t work;     /* bytes of payloads since the last TICK, about */
-    size_t fit_work; /* the same for sf_filter_fit, which also examines right filters and must not crowd out notes */
+    size_t work;      /* bytes of payloads since the last TICK, about */
+    size_t fit_work;  /* the same for sf_filter_fit, which also examines right filters and must not crowd out notes */
+    size_t size_work; /* the same for parsing the filters that hold back a long payload */
 };
 
 /* A subscription has been made. */
@@ -58,12 +59,19 @@ void slips_note_value(struct slips_watch *watch, const struct subscription *subs
 void slips_watch(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check);
 
-/* The filter of a subscription that `is_examined` has given `truth`. If it is false because it compares a list as one text,
- * or has [*] on an object, add a note after twenty messages. The first message that matches, or has the right forms, ends
- * the examination. A guard (host.h) hides copies from this function, but not those of the first member that compares a
- * field. The work between two TICKs is limited. It can be called in the middle of a delivery. */
-void slips_watch_fit(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
-                     const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
+/* The filter of a subscription that `is_examined` has given `truth`. If it compares a list as one text, or has [*] on an
+ * object, add a note: at once if the message matches, otherwise after twenty messages. The first message that has all
+ * fields in the right forms ends that search. For key-value, this also calls slips_watch_operands.
+ *
+ * A guard (host.h) hides copies from this function, but not those of the first member that compares a field. The work
+ * between two TICKs is limited. It can be called in the middle of a delivery. */
+void slips_examine(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
+                   const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
+
+/* Add the note of sf_filter_write_operand_note, once. Call this if the filter is unknown for a message, and
+ * `operand_checks` is not 0. It can be called in the middle of a delivery. */
+void slips_watch_operands(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
+                          const struct mosquitto_evt_acl_check *check);
 
 /* The filter of a subscription is unknown for a message. If max_payload_bytes is the cause, tell the operator, and set
  * `told_size`. It can be called in the middle of a delivery. */

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Right filters get no note from the broker or the tool, although their topic has several kinds of message.
+
+The filters are all that the manual and the examples show. If a page shows a mistake on purpose, add it to MISTAKES."""
+
+import json
+import re
+import shlex
+from contextlib import suppress
+from functools import cache
+
+import manual
+from notes_site import Site, grep, tool
+
+MISTAKES = {
+    '$retain=false',
+    '.a[*].x=1&.a[*].y=2',
+    'TAGS=PAID&sql:amount > 100',
+    "region = 'EU'",
+    "sql:room LIKE '%25'",
+    'tag:PAID&amount>100',
+}
+WITHOUT_MESSAGES = {'$correlation_data=req-1', 'sql:x'}  # mixed_messages cannot make their values
+FILES = {
+    *manual.PAGES,
+    *manual.ROOT.glob('examples/*/*.conf'),
+    *manual.ROOT.glob('examples/*/*.ini'),
+    *manual.ROOT.glob('examples/*/try'),
+} - {manual.ROOT / 'CHANGELOG.md'}
+LIKE_A_FILTER = re.compile(r'(sql|tag|every|silent|get|spike|per):|changed\b|becomes\b|[.$\[]\S*[=<>]|\w+[=<>]\S*&')
+NUMBER = 1767268800  # it also serves as a time
+OTHER_KINDS = [{'heartbeat': 1}, 'online', {}, '21.5', [{'friendly_name': 'lamp'}], {'log': {'lines': ['a', 'b']}}]
+
+
+def candidates(line):
+    """Code spans, quoted words, and lines of examples."""
+    yield from (span.replace('\\|', '|') for span in manual.code_spans(line))
+    yield from re.findall(r'^(.*?) \| .*-> match$', line)
+    yield from re.findall(r'^ {4}(\S+\?.*?)(?:  .*)?$', line)
+    yield from re.findall(r'"filter": *"([^"]*)"', line)
+    if re.search(r'mosquitto_(sub|filter) |^\s*(-t|topic|subscri\w+) ', line) and '`' not in line:
+        with suppress(ValueError):
+            yield from (word.replace('\\$', '$') for word in shlex.split(line.rstrip('\\')))
+
+
+@cache
+def shown_filters():
+    found = set()
+    for file in FILES:
+        for line in file.read_text(encoding='utf-8').splitlines():
+            for text in candidates(line):
+                if match := re.match(r'\$share/\w*\?([^/]*)/|[^\s?=]+\?(.+)', text):
+                    found.add(match[1] or match[2])
+                elif LIKE_A_FILTER.match(text):
+                    found.add(text)
+    texts = sorted(text for text in found if text and '…' not in text)
+    lines = ''.join(json.dumps({'expr': 't?' + text}) + '\n' for text in texts)
+    answers = tool('match', '--subscription', '--jsonl', text=lines).stdout.splitlines()
+    return [text for text, answer in zip(texts, answers, strict=True) if answer in ('match', 'nomatch')]
+
+
+def fields_of(expression):
+    """The paths and the User Properties that the conditions and the options read."""
+    options = re.findall(
+        r'\b(?:changed|get|per|mean|min|max|only|except|unless(?::changed)?|spike):([^&]+)', expression
+    )
+    keys = [re.sub(r':[\d.]+$', '', key) for option in options for key in option.split(',')]
+    said = tool('explain', '--', expression).stdout
+    if clauses := '&'.join(key + '=1' for key in keys if key != '.'):
+        said += tool('explain', '--', clauses).stdout
+    return (
+        [name for line in re.findall(f'^{label} +(.*)', said, re.M) for name in line.split(', ')]
+        for label in ('payload', 'reads')
+    )
+
+
+def put(document, path, value):
+    """The document with this value at this path."""
+    if not path:
+        return document or value
+    name, inner, rest = re.match(r'(?:\.("[^"]*"|[^.\[]+)|\[(.*?)\])(.*)', path).groups()
+    if name:
+        members = document if isinstance(document, dict) else {}
+        return members | {name.strip('"'): put(members.get(name.strip('"')), rest, value)}
+    elements = document if isinstance(document, list) else []
+    if ':' in inner:
+        key, wanted = (part.strip('"\'') for part in inner.split(':', 1))
+        old = next((element for element in elements if element.get(key) == wanted), {key: wanted})
+        return [element for element in elements if element != old] + [put(old, rest, value)]
+    return [put(elements[0] if elements else None, rest, value)] * max(
+        len(elements), 1 if inner == '*' else int(inner) + 1
+    )
+
+
+def mixed_messages(expression):
+    """Messages with all fields of the filter, among others, and among some in which these fields are null."""
+    paths, properties = fields_of(expression)
+
+    def message(value):
+        document = None
+        for path in paths:
+            is_truth = value and re.search(re.escape(path) + ' ?= ?(true|false)', expression, re.I)
+            document = put(document, path.removeprefix('$payload'), value > NUMBER if is_truth else value)
+        return document or value, dict.fromkeys(properties, str(value or NUMBER))
+
+    return (OTHER_KINDS + [message(None), message(NUMBER), message(NUMBER + 1)]) * 25
+
+
+def test_the_filters_of_the_manual():
+    site = Site()
+    noted = {}
+    for expression in shown_filters():
+        if expression not in MISTAKES:
+            messages = [] if expression in WITHOUT_MESSAGES else mixed_messages(expression)
+            if notes := site.play(expression, messages)[1] + grep(expression, messages)[1]:
+                noted[expression] = notes
+    assert len(shown_filters()) > 150
+    assert not noted, '\n'.join(f'{expression}    {notes}' for expression, notes in noted.items())
+
+
+# Right filters that are close to a mistake, with messages. The last message arrives.
+CLOSE_CALLS = [
+    ('.ext=.jpg', [{'ext': 'none'}, {'ext': '.png', 'jpg': 1}, {'ext': '.jpg'}]),
+    ('.v=.5', [{'v': 1, '5': 1}, {'v': 0.5}]),
+    ('.price=$5', [{'price': 'free'}, {'price': '$5'}]),
+    ('.rgb=255,0,0', [{'rgb': '0,0,0'}, {'rgb': '255,0,0'}]),
+    ('.v=1,5&.type=place', [{'type': 'level', 'v': 1}, {'v': 2}, {'type': 'place', 'v': '1,5'}]),
+    ('sql:.n MOD 1 = 0', [{'n': 2}, {'n': 1.5}, {'n': 3}]),
+    ('sql:.n MOD 2 = 0', [{'n': 2}, {'n': 1e30}, {'n': 'none'}, {'n': 4.0}]),
+    (
+        "sql:(.k = 'job' AND .n MOD 2 = 0) OR .urgent",
+        [{'urgent': True}, {'k': 'level', 'n': 1.5}, {'k': 'job', 'n': 2}],
+    ),
+    ("sql:.type = 'rgb' OR .value = 'on'", [{'type': 'rgb', 'value': [1, 2]}, {'value': 'on'}]),
+    ('per:.id&becomes&.type=leak', [{'type': 'beat'}] * 6 + [{'type': 'leak', 'id': 1}]),
+    (r"sql:.user LIKE 'CORP\%' OR .user LIKE 'PC1\%'", [{'user': r'CORP\bob'}]),
+    ('sql:.x > 2048/8/4', [{'x': 65}]),
+]
+
+
+def test_filters_that_are_close_to_a_mistake():
+    site = Site()
+    for expression, kinds in CLOSE_CALLS:
+        messages = [message for message in kinds for _ in range(40)]
+        for play in site.play, grep:
+            arrived, notes = play(expression, messages)
+            assert arrived and notes == [], expression
+
+
+def test_an_arrow_in_a_topic():
+    for topic, is_cut in ('a->b', False), ('a<-b', False), ('2>1/t', True), ('2<-1/t', True):
+        assert ('%2F' in tool('check', '--subscription', '$share/?.a=1/' + topic).stderr) == is_cut, topic

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Mistakes get a note from the broker and the tool, and the filter that it proposes delivers what was wanted."""
+
+import json
+import re
+import signal
+
+import pytest
+from notes_site import Site, grep, payloads, tool
+
+NOON = 1767268800
+BEAT = {'type': 'beat'}
+SAME, CHANGED = {'old': 'on', 'new': 'on'}, {'old': 'off', 'new': 'on'}
+
+
+@pytest.fixture(params=['broker', 'tool'])
+def play(request):
+    def with_tool(expression, messages):
+        lines, notes = grep(expression, messages)
+        return [json.loads(line)['payload'] for line in lines], notes
+
+    return Site().play if request.param == 'broker' else with_tool
+
+
+def find(pattern, notes):
+    found = re.findall(pattern, '\n'.join(notes))
+    assert len(found) == 1, (pattern, notes)
+    return found[0]
+
+
+def having(name, *values):
+    return [{name: value} for value in values]
+
+
+# A mistake, words of its note, the messages that its author wants, and others.
+OPERANDS = [
+    ('.old!=.new', 'only sql:', [CHANGED], [{'old': 'on'}, SAME]),
+    ('.old=.new', 'only sql:', [SAME, {'old': 1, 'new': 1.0}], [CHANGED]),
+    ('becomes&.old!=.new', 'only sql:', [CHANGED], [SAME]),
+    (
+        '.k=x&.a=.b.c-d[0]',
+        'only sql:',
+        [{'k': 'x', 'a': 1, 'b': {'c-d': [1]}}],
+        [{'k': 'y', 'a': 1, 'b': {'c-d': [1]}}],
+    ),
+    ('.id=$topic[1]', 'only sql:', having('id', 'b'), having('id', 'a')),
+    ('.id=12,56,78', 'comma', having('id', 12, 78), having('id', 'none', None, 13)),
+    ('.id=-1, 2.5', 'comma', having('id', -1, 2.5), having('id', 1)),
+    ('.port!=0,202', 'for a list', having('port', 1), having('port', 0, 202)),
+    ('.t=21,5', 'for a list', having('t', 21, 5), having('t', 21.5)),
+    ('.t=21,5', 'for a decimal comma', having('t', 21.5), having('t', 21, 5)),
+    ('.t=21,05', 'comma', having('t', 21.05), having('t', 21, 5)),
+    (
+        "sql:.k = 'person' OR .t MOD 86400 >= 25200",
+        'fraction',
+        [{'k': 'person'}] * 250 + having('t', NOON, NOON + 0.5),
+        [],
+    ),
+    ('sql:.t / 3600 MOD 24 = 12', 'fraction', having('t', NOON + 1, NOON + 3599.5), having('t', NOON - 0.5) * 25),
+    ('sql:(.t %2B 7200) / 60 / 60 MOD 24 = 14', 'fraction', having('t', NOON + 1.5), having('t', NOON + 3600)),
+    ('sql:FLOOR(.t) / 3600 MOD 24 = 12', 'fraction', having('t', NOON + 1.5), having('t', NOON - 1)),
+    ('sql:n MOD 2 = 0', 'fraction', [('even', {'n': '4.5'})], [('odd', {'n': '3.5'})]),
+]
+
+
+def test_operands(play):
+    for mistake, words, wanted, others in OPERANDS:
+        messages = [BEAT] + others + wanted
+        notes = play(mistake, messages)[1]
+        assert notes and all(' write ' in note for note in notes), (mistake, notes)
+        assert play(find(words + '.* write (.*)', notes), messages) == (payloads(wanted), []), mistake
+
+
+def test_no_proposal_without_a_sure_meaning(play):
+    for mistake in (
+        '.t=1,000',
+        '.t=1,250,000',
+        'sql:.t * 3 MOD 2 = 0',
+        'sql:.t MOD 0.5 = 0',
+        'sql:.t / 2 / 2 / 2 MOD 2 = 0',
+    ):
+        assert 'write' not in find('.*(?:comma|fraction).*', play(mistake, having('t', 1.5))[1]), mistake
+
+
+def test_a_list_after_null(play):
+    for first in {'z': None}, BEAT:
+        for form, wanted in ("sql:{} <> 'a' OR .z IS NULL", ['b']), ("sql:{} = 'a' OR .z IS NULL", ['a']):
+            messages = [first] * 50 + having('z', ['a'], ['b'])
+            field = find(r'\.z is a list.*; (\S+) stands', play(form.format('.z'), messages)[1])
+            assert play(form.format(field), messages) == (payloads([first] * 50 + having('z', wanted)), []), form
+
+
+def test_per_after_heartbeats(play):
+    for n in 25, 100, 300:
+        find('no message so far has .id', play('per:.id&becomes&.type=leak', [BEAT] * n + having('type', 'leak'))[1])
+    find('so far .* it has .Id', play('per:.id&becomes&.state=leak', [{'state': 'dry', 'Id': 1}] * 25)[1])
+
+
+def test_a_misspelt_field_of_a_watchdog():
+    for mistake in 'silent:10m&changed:.dpth', 'silent:10m&changed:.depth&get:.dpth':
+        find('it has .depth', Site().play(mistake, having('depth', 1) * 25)[1])
+
+
+def test_a_plain_number_beside_a_property(play):
+    find(r'read with \$payload', play('room=a&value>25', [('26', {'room': 'a'})] * 25)[1])
+
+
+def test_a_long_payload_that_could_match(play):
+    long = {'t': 9, 'more': 'x' * 70000}
+    for expression in 'type=state&.t>5', "sql:NOT (type <> 'state' OR .t <= 5)":
+        find('max_payload_bytes', play(expression, [long, (long, {'type': 'state'})])[1])
+        assert 'max_payload_bytes' not in str(play(expression, [long] * 45)[1])
+
+
+# ---- names in single quotes ----
+
+SECRET, PUBLIC = (({'data-class': word}, {'data-class': word}) for word in ('secret', 'public'))
+NAME = 'as a name, it is written ([^;\n]+)'
+
+
+def test_a_name_in_single_quotes(play):
+    forms = "{} <> 'secret'", "{} LIKE 'p%'", "NOT {} CONTAINS 'sec'"
+    cases = [(form, name) for form in forms for name in ("'data-class'", "'.data-class'")]
+    for form, name in cases + [("'public' = {}", "'.data-class'"), ("{} CONTAINS 'pub'", "'$payload'")]:
+        meant = find(NAME, play('sql:' + form.format(name), [PUBLIC])[1])
+        assert play('sql:' + form.format(meant), [SECRET, PUBLIC]) == (payloads([PUBLIC]), []), form
+    assert find(NAME, play("sql:'k' IS NOT NULL", [PUBLIC])[1]) == 'k'
+    for name in '', '%u', '.', '$x', '[':
+        find('a name has no single quotes', play(f"sql:'{name}' = 'a'", [PUBLIC])[1])
+
+
+def rule(expression, part='read'):
+    return [{'name': 'r', 'topic': '#', part: expression}]
+
+
+def check_rules(rules):
+    result = tool('rules', '/dev/stdin', text=json.dumps({'rules': rules}))
+    assert result.returncode == 0, result
+    return result.stderr
+
+
+@pytest.mark.parametrize('part', ['read', 'write'])
+def test_a_constant_rule_is_a_warning(part):
+    wrong = rule("'data-class' <> 'secret'", part)
+    warning = f'[Ww]arning: .*rule "r" on #: "{part}" may allow .*' + NAME
+    site = Site(wrong)
+    meant = find(warning, [check_rules(wrong)])
+    assert find(warning, [site.new_log()]) == meant
+    for rules in wrong, rule(f"{meant} <> 'secret'", part), wrong:
+        site.write_rules(rules)
+        site.broker.process.send_signal(signal.SIGHUP)
+        assert re.findall(warning, site.new_log()) == ([meant] if rules == wrong else [])
+        assert site.play('sql:TRUE', [SECRET, PUBLIC])[0] == payloads([SECRET, PUBLIC] if rules == wrong else [PUBLIC])
+
+
+def test_warnings_beside_other_notes():
+    lines = check_rules(rule("'$username' <> 'guest' AND publisher = 'a'")).splitlines()
+    assert [('warning:' in line, '--publisher' in line) for line in lines] == [
+        (True, False),
+        (False, False),
+        (True, True),
+    ]
+    assert find(NAME, lines) == '$username'
+
+
+def test_rules_that_are_constant_on_purpose():
+    for text in (
+        'TRUE',
+        'FALSE',
+        '1=1',
+        "'1' = '1'",
+        "$username = 'admin'",
+        "'admin' <> $username",
+        "$clientid LIKE 'a%'",
+    ):
+        assert 'warning' not in check_rules(rule(text)), text
