@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FIRST_SLOTS = 8, EVICTION_CANDIDATES = 16 };
+enum { FIRST_SLOTS = 8, EVICTION_CANDIDATES = 16, WAITING_BYTES_PER_EXTRA = 512 };
 
 /* ---- limits ---------------------------------------------------------------------------------------------------- */
 
@@ -55,6 +55,18 @@ bool records_have_room(const struct records *records) {
 static void use_topics(struct records *records, size_t more, size_t less) {
     records->budget->n_topics += more - less;
     records->host->all.n_topics += more - less;
+}
+
+/* The host limits the memory for retries, and so the number of extra records. But a record can outlive its retry. This
+ * limit is for those; it is more than the retries need. */
+static bool has_extra_room(const struct throttle_host *host) {
+    return host->n_extra < host->all.max_waiting_bytes / WAITING_BYTES_PER_EXTRA;
+}
+
+static void use_extra(struct records *records, size_t more, size_t less) {
+    records->n_extra += more - less;
+    records->host->n_extra += more - less;
+    use_topics(records, less, more);
 }
 
 static void use_bytes(struct records *records, size_t more, size_t less) {
@@ -210,7 +222,7 @@ static void leave_ring(struct records *records, enum scope scope) {
 }
 
 static size_t n_idle(const struct records *records) {
-    return records->n - records->n_timed;
+    return records_n_counted(records) - records->n_timed;
 }
 
 /* Choose the table to evict from: of the next few in the ring, the one with the most idle records. It stays first in
@@ -229,8 +241,7 @@ static struct records *find_victim(struct throttle_budget *budget, enum scope sc
     return budget->evictable;
 }
 
-/* Make room for one more record. False: there is none. */
-static bool make_room(struct records *records, enum scope scope) {
+static bool make_room_in(struct records *records, enum scope scope) {
     struct throttle_budget *budget = budget_of(records, scope);
     if (budget->n_topics < budget->max_topics) {
         return true;
@@ -240,6 +251,11 @@ static bool make_room(struct records *records, enum scope scope) {
         records_remove(victim, victim->oldest);
     }
     return victim != NULL;
+}
+
+/* Make room for one more record. False: there is none. */
+static bool make_room(struct records *records) {
+    return make_room_in(records, SCOPE_CLIENT) && make_room_in(records, SCOPE_ALL);
 }
 
 static void append(struct records *records, struct record *record) {
@@ -335,10 +351,12 @@ static bool reserve(struct records *records) {
 /* ---- records --------------------------------------------------------------------------------------------------- */
 
 static void take_out(struct records *records, struct record *record) {
-    if (record->place >= PLACE_TIMED) {
-        untime(records, record->place - PLACE_TIMED);
-    } else {
+    if (record->place == PLACE_IDLE) {
         unlist(records, record);
+    } else if (record->place == PLACE_EXTRA) {
+        use_extra(records, 0, 1);
+    } else {
+        untime(records, record->place - PLACE_TIMED);
     }
 }
 
@@ -357,10 +375,28 @@ void records_move(struct records *records, struct record *record, enum place pla
     }
 }
 
-/* A record that is not linked yet. NULL: a limit is reached. */
+bool records_make_extra(struct records *records, struct record *record) {
+    if (!has_extra_room(records->host)) {
+        return false;
+    }
+    unlist(records, record);
+    record->place = PLACE_EXTRA;
+    use_extra(records, 1, 0);
+    return true;
+}
+
+bool records_count_again(struct records *records, struct record *record) {
+    if (!make_room(records)) {
+        records_remove(records, record);
+        return false;
+    }
+    records_move(records, record, PLACE_IDLE);
+    return true;
+}
+
+/* A record that is not linked yet. NULL: out of memory. */
 static struct record *new_record(struct records *records) {
-    if (!make_room(records, SCOPE_CLIENT) || !make_room(records, SCOPE_ALL) ||
-        (records->n >= records->n_slots && !grow(records))) {
+    if (records->n >= records->n_slots && !grow(records)) {
         return NULL;
     }
     size_t link_bytes = records->has_topics ? sizeof(struct topic_link) : 0;
@@ -375,7 +411,7 @@ static void insert(struct records *records, struct record *record, uint64_t topi
 }
 
 struct record *records_add(struct records *records, uint64_t key, uint64_t topic) {
-    struct record *record = new_record(records);
+    struct record *record = make_room(records) ? new_record(records) : NULL;
     if (record != NULL) {
         record->key = key;
         insert(records, record, topic);
@@ -413,11 +449,11 @@ void records_deinit(struct records *records) {
 
 void records_set_budget(struct records *records, struct throttle_budget *budget) {
     leave_ring(records, SCOPE_CLIENT);
-    records->budget->n_topics -= records->n;
+    records->budget->n_topics -= records_n_counted(records);
     records->budget->waiting_bytes -= records->waiting_bytes;
     records->budget->counts.waiting -= records->counts.waiting;
     records->budget = budget;
-    budget->n_topics += records->n;
+    budget->n_topics += records_n_counted(records);
     budget->waiting_bytes += records->waiting_bytes;
     budget->counts.waiting += records->counts.waiting;
     if (records->is_evictable) {
@@ -552,8 +588,10 @@ static bool copy_deferrals(struct records *records, struct record *record,
 
 struct record *records_add_copy(struct records *records, struct record *original,
                                 void *(*share)(void *deferred)) {
-    /* At a limit, new_record evicts an idle record. That must not be `original`. */
-    const bool may_add = original->deferral != NULL || records_have_room(records);
+    /* At a limit, make_room evicts an idle record. That must not be `original`. */
+    const bool is_extra = original->place == PLACE_EXTRA;
+    const bool may_add = is_extra || records_have_room(records) ||
+                         (original->deferral != NULL && make_room(records));
     struct record *record = may_add ? new_record(records) : NULL;
     if (record == NULL) {
         return NULL;
@@ -561,7 +599,8 @@ struct record *records_add_copy(struct records *records, struct record *original
     memcpy(record, original, record_size(records));
     record->deferral = NULL;
     insert(records, record, records_topic(records, original));
-    if (!copy_deferrals(records, record, original->deferral, share)) {
+    if (!copy_deferrals(records, record, original->deferral, share) ||
+        (is_extra && !records_make_extra(records, record))) {
         records_remove(records, record);
         return NULL;
     }

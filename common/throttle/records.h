@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The records of a throttle: one for each key, in a hash table, each with the deferred messages. This module alone
- * knows the limits: it counts what is used for the client and for all clients. Each record is in one of two places:
+ * knows the limits: it counts what is used for the client and for all clients. Each record is in one of three places:
  *
  *     timed    its message is due at a time; the first is found at once (a heap)
- *     idle     it has no deferred message; the one used longest ago comes first */
+ *     idle     it has no deferred message; the one used longest ago comes first
+ *     extra    it is only kept for the retry of an alarm; it counts against no max_topics, and is never evicted */
 #ifndef THROTTLE_RECORDS_H
 #define THROTTLE_RECORDS_H
 
@@ -37,14 +38,14 @@ struct record {
     bool has_ended : 1;        /* … but a newer message does not */
     bool may_have_ended : 1;   /* … or the throttle may have missed such a message */
     bool was_healthy : 1;      /* skip:first: a message has shown that there is no alarm */
-    uint32_t place;            /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
+    uint32_t place;            /* PLACE_IDLE, PLACE_EXTRA, or PLACE_TIMED + the index in the heap */
     /* The values that were delivered last (struct sample). With becomes: the results of its comparisons (becomes.c). */
     uint64_t words[];
 };
 
 enum { MAX_EPOCH = (1 << 25) - 1 };
 
-enum place { PLACE_IDLE, PLACE_TIMED };
+enum place { PLACE_IDLE, PLACE_EXTRA, PLACE_TIMED };
 
 /* The budgets that records are charged to. */
 enum scope { SCOPE_CLIENT, SCOPE_ALL, N_SCOPES };
@@ -64,6 +65,7 @@ struct records {
     bool is_silent;          /* its deferred messages count in host->n_watchdogs */
     const void *subscriber;  /* for throttle_replace (peers.h); NULL: that is not used */
     size_t n;
+    size_t n_extra;        /* of these */
     size_t n_slots;        /* a power of two, or 0 */
     struct record **slots; /* by key, then as many by topic */
     struct record **heap;
@@ -124,6 +126,18 @@ uint64_t records_topic(const struct records *records, struct record *record);
 
 /* File a record under the topic with this hash, which its last message had. Only if `has_topics`. */
 void records_set_topic(struct records *records, struct record *record, uint64_t topic);
+
+/* Make an idle record an extra one. False: all clients together have too many. */
+SF_MUST_CHECK bool records_make_extra(struct records *records, struct record *record);
+
+/* Make an extra record idle again, before it is used. This may evict an idle one. False: a limit is reached, and the
+ * record is removed. */
+SF_MUST_CHECK bool records_count_again(struct records *records, struct record *record);
+
+/* How many records count against max_topics. */
+static inline size_t records_n_counted(const struct records *records) {
+    return records->n - records->n_extra;
+}
 
 /* Charge everything to another client. */
 void records_set_budget(struct records *records, struct throttle_budget *budget);

@@ -26,7 +26,7 @@ static bool read_change(struct throttle *throttle, struct throttle_message *mess
     const uint64_t *last = last_values(throttle, record);
     if (!sample_has_changed(throttle->delivery, sample->words, last)) {
         COUNT(&throttle->records, unchanged, record != NULL);
-        if (record != NULL && record->deferral == NULL) {
+        if (record != NULL && record->place == PLACE_IDLE) {
             records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
         }
         return false;

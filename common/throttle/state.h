@@ -144,13 +144,14 @@ static inline struct record *find_record(struct throttle *throttle,
     return record;
 }
 
-/* Like find_record, but add an empty, idle record if there is none. NULL: a limit is reached. */
+/* Like find_record, but add an empty, idle record if there is none. An extra record becomes idle. NULL: a limit is
+ * reached. */
 static inline struct record *get_record(struct throttle *throttle, struct throttle_message *message,
                                         uint64_t key, uint64_t now_ms) {
     struct records *records = &throttle->records;
     struct record *record = find_record(throttle, message, key);
     if (record != NULL) {
-        return record;
+        return record->place != PLACE_EXTRA || records_count_again(records, record) ? record : NULL;
     }
     /* Remove two useless records for each new one, so the table shrinks again when topics come and go. */
     for (size_t i = 0; i < 2; i++) {

@@ -244,17 +244,19 @@ void throttle_lost(struct throttle *throttle, uint64_t key) {
     }
 }
 
-static bool is_half_full(const struct throttle_budget *budget) {
-    return budget->n_topics > budget->max_topics / 2;
-}
-
 void throttle_suspend(struct throttle *throttle, uint64_t key) {
     struct records *records = &throttle->records;
     struct record *record = records_find(records, key);
-    if (is_half_full(records->budget) || is_half_full(&records->host->all)) {
-        throttle_lost(throttle, key);
-    } else if (record != NULL && throttle->delivery->has_becomes) {
+    if (record == NULL) {
+        return;
+    }
+    if (throttle->delivery->has_becomes) {
         record->epoch = 0;
+    }
+    const bool is_only_for_retry =
+        record->place == PLACE_IDLE && !record->has_retained && !remembers_healthy(throttle);
+    if (is_only_for_retry && !records_make_extra(records, record)) {
+        records_remove(records, record);
     }
 }
 
@@ -359,6 +361,12 @@ void throttle_merge(struct throttle *throttle, const struct throttle *from,
 void throttle_merge_idle(struct throttle *throttle, const struct throttle *from) {
     for (struct record *idle = from->records.oldest; idle != NULL; idle = idle->newer) {
         (void)merge_record(throttle, from, idle, NULL);
+    }
+    struct record *record = NULL;
+    while (from->records.n_extra > 0 && (record = records_next(&from->records, record)) != NULL) {
+        if (record->place == PLACE_EXTRA) {
+            (void)merge_record(throttle, from, record, NULL);
+        }
     }
 }
 
@@ -558,7 +566,8 @@ const struct throttle_counts *throttle_counts(const struct throttle *throttle) {
 }
 
 size_t throttle_n_keys(const struct throttle *throttle) {
-    return throttle->records.n + (throttle->spikes == NULL ? 0 : throttle->spikes->n);
+    return records_n_counted(&throttle->records) +
+           (throttle->spikes == NULL ? 0 : throttle->spikes->n);
 }
 
 void throttle_reset_counts(struct throttle *throttle) {

@@ -84,6 +84,7 @@ struct throttle_host {
     uint64_t last_order; /* sequence number of the newest deferred message */
     struct throttle_peers peers;
     uint64_t n_watchdogs; /* the deferred messages of all throttles with `silent` */
+    size_t n_extra;       /* records that count against no max_topics (records.h) */
 };
 
 /* ---- messages -------------------------------------------------------------------------------------------------- */
@@ -222,7 +223,7 @@ void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 void throttle_lost(struct throttle *throttle, uint64_t key);
 
 /* The alarm of this key has not arrived, and the host will send it again later. `becomes` still notices its end, but the
- * next true message is not a repeat. Above half of max_topics this acts as throttle_lost, to leave room for other keys. */
+ * next true message is not a repeat. Until that message, a key that is only kept for the retry takes no room from others. */
 void throttle_suspend(struct throttle *throttle, uint64_t key);
 
 /* Whether the loss of a message with this ticket needs throttle_lost. */

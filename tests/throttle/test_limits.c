@@ -38,6 +38,15 @@ static const struct {
     {"silent:1m", 9, 4, "0 a 1; 10 a 10; 60; 70", "70 a 1", 1},
     {"becomes:1m&.t=1", 1, 99, "0 a 1; 0 b 1; 60", "60 a 1", 1},
     {"becomes:1m&.t>0", 9, 4, "0 a 1; 10 a 10; 60; 70", "60 a 1", 1},
+    /* a denied alarm takes no topic, also during its retry and in another group … */
+    {"becomes:1m&.t=1", 1, 9999, "0 a 1; 60 !denied; 64 !sent; 65 b 1; 125", "60 a 1; 125 b 1", 0},
+    {"becomes:1m&.t=1", 1, 9999, "0 a 1; 60 !denied; 61 !merge; 65 b 1; 125", "60 a 1; 125 b 1", 0},
+    {"becomes&per:.t", 2, 9999, "0 a 1; 1 a 2; 1 !denied; 2 a 3; 3 a 1", "0 a 1; 1 a 2; 2 a 3", 0},
+    {"silent:1m&changed", 2, 9999, "0 a 1; 1 b 1; 60; 61 !denied; 62 b 1; 63 c 1; 64 a 1; 200", "60 a 1; 61 b 1; 123 c 1", 0},
+    /* … but is remembered, and takes one again with its next report */
+    {"becomes&.t=1", 1, 9999, "0 a 1; 0 !denied; 1 !merge; 4 !sent; 5 a 1; 6 b 1; 7 b 1", "0 a 1; 6 b 1; 7 b 1", 2},
+    {"becomes&.t=1", 1, 9999, "0 a 1; 0 !denied; 4 !sent; 5 b 1; 6 a 1; 7 b 1", "0 a 1; 5 b 1; 6 a 1", 1},
+    {"becomes&skip:first&.t=1", 1, 9999, "0 a 0; 1 a 1; 1 !denied; 2 b 0; 3 a 1", "1 a 1; 3 a 1", 1},
 };
 
 /* clang-format on */
@@ -61,6 +70,14 @@ static void test_limits_of_all_clients(void) {
     world->host.all.max_topics = 1;
     const char *got = world_run(world, "0 a 1; 0 b 1; 1 a 1; 1 b 1");
     CHECK(strcmp(got, "0 a 1; 0 b 1; 1 b 1") == 0, "%s", got);
+}
+
+static void test_keys_of_denied_alarms_have_a_limit_too(void) {
+    struct world *world = world_open("becomes&.t=1");
+    world->host.all.max_waiting_bytes = 1000; /* enough for one */
+    const char *got =
+        world_run(world, "0 a 1; 0 !denied; 4 !sent; 5 b 1; 5 !denied; 9 !sent; 10 a 1; 10 b 1");
+    CHECK(strcmp(got, "0 a 1; 5 b 1; 10 b 1") == 0, "%s", got);
 }
 
 static void test_counts(void) {
@@ -150,6 +167,7 @@ int main(int argc, char **argv) {
         TEST(test_each_long_value_is_compared_by_itself),
         TEST(test_limits_of_a_client),
         TEST(test_limits_of_all_clients),
+        TEST(test_keys_of_denied_alarms_have_a_limit_too),
         TEST(test_counts),
         TEST(test_nothing_waits_behind_newer_messages),
         TEST(test_what_is_lost_or_cannot_be_kept_takes_no_topic),

@@ -176,6 +176,8 @@ static void take_event(const char *event) {
         throttle_lost_since(world.throttle, world.now_ms);
     } else if (strcmp(event, "!merge") == 0) {
         merge();
+    } else if (strcmp(event, "!denied") == 0) {
+        throttle_suspend(world.throttle, key);
     } else {
         REQUIRE(strcmp(event, "!lost") == 0, "unknown step %s", event);
         throttle_lost(world.throttle, key);

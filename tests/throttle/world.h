@@ -8,6 +8,7 @@
  *     60           the time passes, and nothing else happens
  *     60 !forget   the client subscribes again; !reload: SIGHUP
  *     60 !lost     the last message does not arrive after all
+ *     60 !denied   the host will try it again
  *     60 !sent     it has waited in the host, and leaves only now
  *     60 !mirror   the subscriber retains retained messages from now on; !qos0: a broken connection can lose messages
  *     60 !broken   the connection has been dead since this second began
