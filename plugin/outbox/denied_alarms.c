@@ -9,6 +9,7 @@
 #include <utlist.h>
 
 enum { RETRIES_AT_ONCE = 32 }; /* a new alarm may have to wait for their access checks */
+enum { MANY_DENIED = 20, NAME_AGAIN_MS = 24 * 60 * 60 * 1000 };
 
 static uint64_t delay_ms(unsigned n_denials) {
     static const uint64_t seconds[DENIED_RETRIES] = {4, 16, 60, 180, 300, 360};
@@ -17,17 +18,39 @@ static uint64_t delay_ms(unsigned n_denials) {
 
 /* ---- keeping ---- */
 
-static bool has_room(const struct schedule *schedule, const struct deferred_message *message) {
-    const struct outboxes *outboxes = schedule->outboxes;
-    const size_t bytes = sent_alarms_bytes(schedule, message);
-    return schedule->denied_bytes + bytes <= schedule->budget->max_waiting_bytes &&
-           outboxes->denied.bytes + bytes <= outboxes->host.all.max_waiting_bytes / 4;
-}
-
 void denied_alarms_give_up(const struct schedule *schedule, uint64_t key, enum give_up_reason reason) {
     schedule->outboxes->denied.n_given_up++;
     if (reason != GIVE_UP_ENDED) {
         throttle_lost(schedule->throttle, key);
+    }
+}
+
+/* Keep an alarm for its next try. false: there is no room, and the log will say so. */
+static bool keep(struct schedule *schedule, const struct throttle_ticket *ticket, struct deferred_message *message,
+                 unsigned n_denials, uint64_t now_ms) {
+    struct outboxes *outboxes = schedule->outboxes;
+    const struct throttle_budget *all = &outboxes->host.all;
+    const struct throttle_budget *full = NULL;
+    const size_t bytes = sent_alarms_bytes(schedule, message);
+    if (schedule->denied_bytes + bytes > schedule->budget->max_waiting_bytes) {
+        full = schedule->budget;
+    } else if (outboxes->denied.bytes + bytes > all->max_waiting_bytes / 4) {
+        full = all;
+    } else if (sent_alarms_keep_denied(schedule, ticket, message, n_denials, now_ms + delay_ms(n_denials))) {
+        return true;
+    }
+    limit_warning_denied_not_kept(&outboxes->warnings, schedule_payer(schedule)->id, full, all);
+    return false;
+}
+
+static void warn_if_many(struct schedule *schedule, uint64_t now_ms) {
+    if (schedule->n_denied < MANY_DENIED || now_ms < schedule->quiet_until_ms) {
+        return;
+    }
+    const struct section *section = schedule->group == NULL ? schedule->subscription->section : schedule->group;
+    if (limit_warning_many_denied(&schedule->outboxes->warnings, schedule_payer(schedule)->id, section_topic(section),
+                                  schedule->n_denied)) {
+        schedule->quiet_until_ms = now_ms + NAME_AGAIN_MS;
     }
 }
 
@@ -53,13 +76,12 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
     }
     const unsigned n_denials = copy->n_denials + 1U;
     const bool surely_stands = newest != NULL; /* if that search fails, ended.c may have missed the alarm's end */
-    if (!surely_stands || n_denials > DENIED_RETRIES) {
-        denied_alarms_give_up(schedule, key, GIVE_UP_NO_RETRY);
-    } else if (has_room(schedule, copy->message) && sent_alarms_keep_denied(schedule, &copy->ticket, copy->message,
-                                                                            n_denials, now_ms + delay_ms(n_denials))) {
+    if (surely_stands && n_denials <= DENIED_RETRIES &&
+        keep(schedule, &copy->ticket, copy->message, n_denials, now_ms)) {
         throttle_suspend(schedule->throttle, key);
+        warn_if_many(schedule, now_ms);
     } else {
-        denied_alarms_give_up(schedule, key, GIVE_UP_NO_MEMORY);
+        denied_alarms_give_up(schedule, key, GIVE_UP_NO_RETRY);
     }
     confirm_finish(copy);
 }
@@ -90,9 +112,8 @@ void denied_alarms_merge(struct schedule *schedule, const struct schedule *from,
         if (sent_alarms_find(schedule, key) != NULL || pending_newest(schedule, key) != NULL) {
             continue;
         }
-        if (!has_room(schedule, alarm->message) ||
-            !sent_alarms_keep_denied(schedule, &alarm->ticket, alarm->message, 1, now_ms + delay_ms(1))) {
-            denied_alarms_give_up(schedule, key, GIVE_UP_NO_MEMORY);
+        if (!keep(schedule, &alarm->ticket, alarm->message, 1, now_ms)) {
+            denied_alarms_give_up(schedule, key, GIVE_UP_NO_RETRY);
         }
     }
 }

@@ -7,7 +7,8 @@
  *                                               +-- it ends, or its key has a newer alarm --> gone
  *
  * A denied alarm is kept in the tables of sent_alarms.h, which end it and save it. Most denied alarms are hidden for
- * good, so they have memory limits of their own, and only a few are tried at a time.
+ * good, so they have memory limits of their own, and only a few are tried at a time. The log names a subscription
+ * that has many.
  */
 #ifndef PLUGIN_DENIED_ALARMS_H
 #define PLUGIN_DENIED_ALARMS_H
@@ -19,8 +20,7 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms);
 
 enum give_up_reason {
     GIVE_UP_ENDED,
-    GIVE_UP_NO_RETRY, /* its tries are used up, or it may have ended */
-    GIVE_UP_NO_MEMORY,
+    GIVE_UP_NO_RETRY, /* its tries are used up, it may have ended, or there is no room for it */
 };
 
 /* The denied alarm of a key will not be tried again: count it. If it has not ended, the key's next report can raise it

@@ -6,6 +6,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#define STAY_WITHIN_ACL                                                                                                \
+    "If an ACL hides these topics, let clients subscribe only to their own trees, or add a read rule: see "            \
+    "docs/alarm-setup.md#under-an-acl."
+
 enum { QUIET_MS = 60 * 1000 };
 
 static void note(struct limit_warning *warning, const char *client, const char *setting, size_t value) {
@@ -79,6 +83,28 @@ void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *c
     note_fuller_bytes(&warnings->of[LIMIT_ALARM_NOT_KEPT], client, own, all);
 }
 
+bool limit_warning_many_denied(struct limit_warnings *warnings, const char *client, const char *topic, size_t n) {
+    struct limit_warning *warning = &warnings->of[LIMIT_MANY_DENIED];
+    if (warning->n > 0) {
+        return false;
+    }
+    warning->n = n;
+    log_text(warning->client, client);
+    log_text(warning->topic, topic);
+    return true;
+}
+
+void limit_warning_denied_not_kept(struct limit_warnings *warnings, const char *client,
+                                   const struct throttle_budget *full, const struct throttle_budget *all) {
+    struct limit_warning *warning = &warnings->of[LIMIT_DENIED_NOT_KEPT];
+    if (full == NULL) {
+        note(warning, client, NULL, 0);
+    } else {
+        note(warning, client, full == all ? "max_waiting_bytes" : "max_waiting_bytes_per_client",
+             full->max_waiting_bytes);
+    }
+}
+
 void limit_warning_sent_not_kept(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
                                  const struct throttle_budget *all) {
     note_fuller_bytes(&warnings->of[LIMIT_SENT_NOT_KEPT], client, own, all);
@@ -101,6 +127,13 @@ static void log_loss(enum limit_loss loss, const struct limit_warning *warning) 
         log_warning("client %s: " THROTTLE_NO_RESULTS "%s.", warning->client, warning->reason);
         return;
     }
+    if (loss == LIMIT_MANY_DENIED) {
+        log_warning("client %s: access control has denied at least %" PRIu64 " alarms of its subscription to '%s'. "
+                    "Their retries cost time, memory and disk writes, and delay other retries. " STAY_WITHIN_ACL
+                    " Otherwise check the authorization backend.",
+                    warning->client, warning->n, warning->topic);
+        return;
+    }
     char reason[96] = "the broker is out of memory";
     if (warning->setting != NULL) {
         snprintf(reason, sizeof reason, "plugin_opt_%s allows %zu", warning->setting, warning->value);
@@ -112,6 +145,12 @@ static void log_loss(enum limit_loss loss, const struct limit_warning *warning) 
                     warning->n == 1 ? "alarm of" : "alarms, the first of", warning->client, reason,
                     warning->setting != NULL ? "Raise the limit."
                                              : "Let the broker save more often, with autosave_interval.");
+        return;
+    }
+    if (loss == LIMIT_DENIED_NOT_KEPT) {
+        log_warning("gave up %" PRIu64 " denied %s client %s, because %s. " STAY_WITHIN_ACL
+                    " Otherwise raise the limit: all denied alarms can use a quarter of max_waiting_bytes.",
+                    warning->n, warning->n == 1 ? "alarm of" : "alarms, the first of", warning->client, reason);
         return;
     }
     if (loss == LIMIT_NOT_MERGED) {

@@ -16,6 +16,8 @@ enum limit_loss {
     LIMIT_SENT_NOT_KEPT,
     LIMIT_NO_RESULTS,
     LIMIT_NOT_MERGED,
+    LIMIT_MANY_DENIED,
+    LIMIT_DENIED_NOT_KEPT,
     N_LIMIT_LOSSES
 };
 
@@ -25,6 +27,7 @@ struct limit_warning {
     const char *setting;         /* the limit that was reached; NULL: out of memory, or too many sent alarms */
     size_t value;                /* of that limit */
     const char *reason;          /* only for LIMIT_NO_RESULTS, which has no setting */
+    char topic[LOG_TEXT_BYTES];  /* only for LIMIT_MANY_DENIED: the topic filter of the subscription */
     uint64_t quiet_until_ms;
 };
 
@@ -51,6 +54,13 @@ void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *cl
 /* For the same reason, an alarm cannot be sent again if the broker has dropped it. */
 void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *own, const struct throttle_budget *all);
+
+/* A subscription to `topic` has `n` denied alarms (denied_alarms.h). false: the next line names another one. */
+bool limit_warning_many_denied(struct limit_warnings *warnings, const char *client, const char *topic, size_t n);
+
+/* A denied alarm is not tried again. `full` is the client's budget or `all`; NULL: out of memory. */
+void limit_warning_denied_not_kept(struct limit_warnings *warnings, const char *client,
+                                   const struct throttle_budget *full, const struct throttle_budget *all);
 
 /* An alarm that has left is not kept for a crash (sent_alarms.h): memory is short, or more than `most` are kept. */
 void limit_warning_sent_not_kept(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,

@@ -44,6 +44,8 @@ struct schedule {
     struct journal_entry *journal_entries; /* alarm_journal.c */
     struct sent_alarm *sent_alarms;        /* sent_alarms.c */
     size_t denied_bytes;                   /* sent_alarms.c: its part of denied_alarms.bytes */
+    size_t n_denied;                       /* sent_alarms.c: its alarms with SENT_DENIED */
+    uint64_t quiet_until_ms;               /* denied_alarms.c: when the log may name it again */
     struct schedule_ending ending;         /* scheduler_list_ending; defaults.c counts the checks */
     uint64_t replays_read_ms;              /* replays.c: as in queue_watch, for its own alarms, sent or not */
     uint32_t mark_epoch;                   /* ended.c; never 0 */

@@ -23,7 +23,7 @@ struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t ke
 }
 
 struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key) {
-    struct sent_alarm *sent = schedule->denied_bytes == 0 ? NULL : sent_alarms_find(schedule, key);
+    struct sent_alarm *sent = schedule->n_denied == 0 ? NULL : sent_alarms_find(schedule, key);
     return sent != NULL && sent->state == SENT_DENIED ? sent : NULL;
 }
 
@@ -88,6 +88,7 @@ void sent_alarms_drop(struct sent_alarm *sent) {
     case SENT_DENIED:
         DL_DELETE(schedule->outboxes->denied.lists[sent->n_denials - 1], sent);
         schedule->outboxes->denied.bytes -= sent_alarms_bytes(schedule, sent->message);
+        schedule->n_denied--;
         schedule->denied_bytes -= sent_alarms_bytes(schedule, sent->message);
         deferred_message_unref(sent->message);
         break;
@@ -196,6 +197,7 @@ bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ti
     sent->due_ms = due_ms;
     DL_APPEND(denied->lists[n_denials - 1], sent);
     denied->bytes += sent_alarms_bytes(schedule, packed);
+    schedule->n_denied++;
     schedule->denied_bytes += sent_alarms_bytes(schedule, packed);
     return true;
 }

@@ -4,6 +4,7 @@
 import json
 import os
 import random
+import re
 import select
 import signal
 
@@ -455,6 +456,61 @@ def test_alarms_beyond_the_memory_are_counted(limit):
     site.publish(LEAK)
     assert site.payloads() == [LEAK]
     assert 500 < site.given_up() < 1000
+    site.wait(60)
+    counts = re.findall(rf'gave up (\d+) denied .* pager, because plugin_opt_{limit} allows 100000', site.broker.log())
+    assert len(counts) == 2 and sum(map(int, counts)) == site.given_up()
+
+
+def named_for_denials(site):
+    return re.findall(r"client (\w+): access control has denied .* to 't/#'.*own trees.*read rule", site.broker.log())
+
+
+def test_the_log_names_one_subscription_a_minute_and_each_once_a_day():
+    site = Site()
+    site.connect(BECOMES, name='a')
+    site.connect('$share/g/' + BECOMES, name='b')
+    for n_alarms, pause_s, n_lines in (19, 60, 0), (20, 50, 1), (20, 10, 2), (20, 3600, 2), (20, 3600, 2):
+        site.publish(LEAK, *numbered('t/hidden', n_alarms))
+        site.wait(pause_s)
+        assert len(named_for_denials(site)) == n_lines
+    assert sorted(named_for_denials(site)) == ['a', 'b']
+    site.wait(24 * 3600)
+    site.publish(LEAK, *numbered('t/hidden', 20))
+    assert len(named_for_denials(site)) == 3
+
+
+@pytest.mark.parametrize('tree, rule', [('t/pager/', None), ('t/', '$topic[1] = $username')])
+def test_the_remedies_leave_nothing_to_try_again(tree, rule):
+    site = Site(rule=rule)
+    site.connect(BECOMES.replace('t/', tree))
+    site.publish(LEAK, 't/pager/1', *numbered('t/hidden', 50))
+    site.wait(*DELAYS_S)
+    assert (site.topics(), site.checks(), named_for_denials(site)) == (['t/pager/1'], 1, [])
+
+
+@pytest.mark.parametrize('limit', ['max_topics_per_client', 'max_topics'])
+@pytest.mark.parametrize('subscription', [BECOMES, WAIT, SILENT + '&changed', WAIT.replace('?', '?per:.leak&')])
+def test_hidden_alarms_take_no_topic_from_visible_ones(subscription, limit):
+    site, topics = Site(f'plugin_opt_{limit} 100'), numbered('t', 100)
+    site.connect(subscription)
+    site.publish(LEAK, *topics[:10])
+    raise_hidden_alarms(site, 2)
+    for _ in range(2):
+        site.publish(LEAK, *reversed(topics))
+        site.wait(20)
+    assert site.topics() == topics
+
+
+@pytest.mark.parametrize('subscription', [BECOMES, WAIT, SILENT + '&changed'])
+def test_outage_at_the_limit_for_topics_repeats_no_alarm(subscription):
+    site, topics = Site('plugin_opt_max_topics 20'), numbered('t', 20)
+    site.connect(subscription)
+    for change in site.fail, site.recover:
+        change()
+        site.wait(*DELAYS_S)
+        site.publish(LEAK, *topics)
+        site.wait(3)
+    assert site.topics() == topics
 
 
 @pytest.mark.parametrize(
