@@ -2,7 +2,7 @@
  *
  * client_layout: where the members of struct mosquitto lie that are read for each copy of a message (docs/broker.md,
  * F106). The offsets are hints for the processor's cache. Nothing is read or written through them, so a wrong one only
- * costs time. The test broker-client_layout compares them with the broker's source.
+ * costs time. The test broker-client_layout checks that they cover the right cache lines.
  */
 #ifndef PLUGIN_CLIENT_LAYOUT_H
 #define PLUGIN_CLIENT_LAYOUT_H
@@ -11,7 +11,7 @@
 
 struct mosquitto;
 
-/* On 64-bit Linux. */
+/* In Mosquitto 2.1.2 on 64-bit Linux. */
 enum {
     CLIENT_ID_OFFSET = 96,
     CLIENT_ID_HASHV_OFFSET = 120,

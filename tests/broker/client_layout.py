@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The offsets of plugin/broker/client_layout.h are those of the broker's source, as CMake configures it."""
+"""client_prefetch covers the members that are read for each copy, in the broker's source as CMake configures it."""
 
 import json
 import os
@@ -18,17 +18,22 @@ if not SOURCE.exists() and 'CI' not in os.environ:
 PROGRAM = r'''
 #include "config.h"
 #include "mosquitto_broker_internal.h"
-#include "plugin/broker/client_layout.h"
 #include <stddef.h>
 #include <stdio.h>
 
-#define SHOW(member, hint) printf("%zu %d\n", offsetof(struct mosquitto, member), hint)
+#define __builtin_prefetch(address) printf("%zu ", (size_t)(address))
+#include "plugin/broker/client_layout.h"
+
+#define SHOW(member) printf("\n%s %zu", #member, offsetof(struct mosquitto, member))
 int main(void) {
-    SHOW(id, CLIENT_ID_OFFSET + SHIFTS * CLIENT_ADNS_SHIFT);
-    SHOW(id_hashv, CLIENT_ID_HASHV_OFFSET + SHIFTS * CLIENT_ADNS_SHIFT);
-    SHOW(bridge, CLIENT_BRIDGE_OFFSET + SHIFTS * CLIENT_ADNS_SHIFT);
+    client_prefetch(NULL);
+    SHOW(id);
+    SHOW(id_hashv);
+    SHOW(bridge);
 }
 '''
+LINE_BYTES = 64
+MALLOC_ALIGNMENT = 16
 
 
 def options_in(file):
@@ -41,10 +46,13 @@ def check_layout(options, folder):
     units = json.loads((folder / 'compile_commands.json').read_text())
     command = next(unit['command'] for unit in units if unit['file'].endswith('/src/subs.c'))
     flags = [word for word in shlex.split(command) if word.startswith(('-D', '-I'))]
-    flags += [f'-I{ROOT}', f'-DSHIFTS={int(options.get("WITH_ADNS") == "ON")}']
+    flags += [f'-I{ROOT}']
     subprocess.run(['cc', *flags, '-xc', '-', '-o', folder / 'layout'], input=PROGRAM, text=True, check=True)
-    offsets, hints = zip(*map(str.split, subprocess.check_output(folder / 'layout', text=True).splitlines()))
-    assert len(offsets) == 3 and hints == offsets
+    hints, *members = map(str.split, subprocess.check_output(folder / 'layout', text=True).splitlines())
+    for start in range(0, LINE_BYTES, MALLOC_ALIGNMENT):
+        lines = {(start + int(hint)) // LINE_BYTES for hint in hints}
+        covered = [name for name, offset in members if (start + int(offset)) // LINE_BYTES in lines]
+        assert covered == ['id', 'id_hashv', 'bridge'], f'prefetched: {hints}; needed: {members}'
 
 
 def test_the_broker_of_scripts_broker(tmp_path):
