@@ -150,6 +150,22 @@ static void test_oom_compile(void) {
     CHECK(n_failures > N_ROWS(expressions), "only %zu allocations failed", n_failures);
 }
 
+/* A tree has its first memory on the stack. The list uses it up, so that it ends at each step of parsing the times. */
+static void test_oom_compile_of_times(void) {
+    char list[512] = "0";
+    char text[1024];
+    open_fixture();
+    while (strlen(list) < 200) {
+        strcat(list, ",0");
+        snprintf(text, sizeof text, "sql:a IN (%s) OR .t%0200d > '2026-01-01T00:00:00.%0200dZ'",
+                 list, 0, 0);
+        for (size_t n = 0; compile_with_failure(text, n); n++) {
+            REQUIRE(n < MAX_FAILURES, "%s", text);
+        }
+    }
+    close_fixture("times");
+}
+
 /* Tables must survive a failure at any time. */
 static void test_oom_compile_of_many(void) {
     enum { N = 200 };
@@ -444,6 +460,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_oom_schema_new),
         TEST(test_oom_compile),
+        TEST(test_oom_compile_of_times),
         TEST(test_oom_compile_of_many),
         TEST(test_oom_compile_of_a_living_filter),
         TEST(test_compiling_wants_little_memory),
