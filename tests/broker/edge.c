@@ -7,11 +7,14 @@
 #include <stdio.h>
 
 struct broker *edge_new(struct broker *hub, const char *options) {
-    return broker_new("listener @PORT@ 127.0.0.1\nallow_anonymous true\npersistence "
-                      "true\npersistence_location @DIR@/\n"
-                      "connection hub\naddress 127.0.0.1:%d\nremote_clientid edge\nrestart_timeout "
-                      "1\nnotifications false\n%s" END_TOPIC,
-                      broker_port(hub, 1), options);
+    struct broker *edge =
+        broker_new("listener @PORT@ 127.0.0.1\nallow_anonymous true\npersistence "
+                   "true\npersistence_location @DIR@/\n"
+                   "connection hub\naddress 127.0.0.1:%d\nremote_clientid edge\nrestart_timeout "
+                   "1\nnotifications false\n%s" END_TOPIC,
+                   broker_port(hub, 1), options);
+    broker_start_clocks(edge);
+    return edge;
 }
 
 void edge_run(struct broker *edge, struct broker *hub) {

@@ -34,19 +34,12 @@ void kill_and_start(void) {
     writer = client_open(broker, "writer");
 }
 
-/* Each round trip is a turn of the broker's loop. One TICK finds what is due, and the next turn sends it. */
 void turns(void) {
-    for (int i = 0; i < 4; i++) {
-        REQUIRE(client_ping(writer), "the broker answers");
-    }
+    advance_clocks(writer, 0);
 }
 
 void pass(int seconds) {
-    turns();
-    for (int i = 0; i < seconds; i++) {
-        broker_pass_time(broker, 1020); /* timers are rounded up */
-        turns();
-    }
+    advance_clocks(writer, seconds);
 }
 
 void reload(const char *file, const char *text) {

@@ -100,11 +100,17 @@ const char *broker_dir(const struct broker *broker);
 
 /* ---- the clocks ---------------------------------------------------------------------------------------------- */
 
-/* From its next start on, time passes in this broker only by the two functions below. The broker notices at its next turn:
- * wait for a message, or use client_ping. */
 void broker_stop_clocks(struct broker *broker);
 
+/* A broker's clocks are stopped, so the machine's speed changes no result. This moves them. The broker notices at its
+ * next turn: wait for a message, or use client_ping. */
 void broker_pass_time(struct broker *broker, int64_t ms);
+
+/* Let them run in real time from now on, as a bridge needs to reconnect. The case must not need to be fast. */
+void broker_start_clocks(struct broker *broker);
+
+/* What its wall clock shows while it is stopped, in milliseconds since 1970. */
+int64_t broker_wall_ms(const struct broker *broker);
 
 /* Set the wall clock forward or back, as an operator or NTP does. */
 void broker_step_wall_clock(struct broker *broker, int64_t ms);
@@ -209,6 +215,8 @@ struct client *client_connect(struct broker *broker, const struct client_options
  * case. */
 struct client *client_try_connect(struct broker *broker, const struct client_options *options,
                                   int *code_out);
+
+struct broker *client_broker(const struct client *client);
 
 /* Whether the last CONNACK said that a session was kept. */
 bool client_session_present(const struct client *client);

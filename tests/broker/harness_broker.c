@@ -37,8 +37,8 @@ struct broker {
     char dir[64];
     int ports[BROKER_PORTS];
     int port_locks[BROKER_PORTS];
-    char *config;                  /* as given, without the lines in front */
-    struct stopped_clocks *clocks; /* NULL: the real ones */
+    char *config; /* as given, without the lines in front */
+    struct stopped_clocks *clocks;
 
     pid_t pid; /* 0: not running */
     int life;  /* readable when the broker has ended */
@@ -103,6 +103,10 @@ static void find_part(const char *part, const char *usual, char *path, size_t pa
 /* ---- the clocks ---------------------------------------------------------------------------------------------- */
 
 void broker_stop_clocks(struct broker *broker) {
+    (void)broker;
+}
+
+static void make_clocks(struct broker *broker) {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/" STOPPED_CLOCKS_FILE, broker->dir);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -115,8 +119,18 @@ void broker_stop_clocks(struct broker *broker) {
     broker->clocks->wall_ahead_ms = (int64_t)time(NULL) * 1000 - broker->clocks->monotonic_ms;
 }
 
+void broker_start_clocks(struct broker *broker) {
+    if (broker->clocks->started_ms == 0) {
+        broker->clocks->started_ms = harness_now_ms();
+    }
+}
+
 void broker_pass_time(struct broker *broker, int64_t ms) {
     broker->clocks->monotonic_ms += ms;
+}
+
+int64_t broker_wall_ms(const struct broker *broker) {
+    return broker->clocks->monotonic_ms + broker->clocks->wall_ahead_ms;
 }
 
 void broker_step_wall_clock(struct broker *broker, int64_t ms) {
@@ -344,7 +358,7 @@ static void make_command(const struct broker *broker, struct command *command) {
     const char *allocator = getenv("TEST_BROKER_ALLOCATOR");
     const char *wrapper = getenv("TEST_BROKER_WRAPPER");
     snprintf(command->preload, sizeof command->preload, "LD_PRELOAD=%s %s %s", TEST_BROKER_PRELOAD,
-             allocator == NULL ? "" : allocator, broker->clocks == NULL ? "" : TEST_STOPPED_CLOCKS);
+             allocator == NULL ? "" : allocator, TEST_STOPPED_CLOCKS);
     snprintf(command->wrapper, sizeof command->wrapper, "%s", wrapper == NULL ? "" : wrapper);
     find_part("sbin/mosquitto", TEST_BROKER, command->program, sizeof command->program);
 
@@ -396,10 +410,8 @@ static void check_status(const struct broker *broker) {
 bool broker_try_run(struct broker *broker) {
     REQUIRE(broker->pid == 0, "it is running already");
     check_status(broker);
-    if (broker->clocks != NULL) {
-        /* The broker numbers messages by this clock, and drops one that has the number of a restored message. */
-        broker_step_wall_clock(broker, 1);
-    }
+    /* The broker numbers messages by this clock, and drops one that has the number of a restored message. */
+    broker_step_wall_clock(broker, 1);
     int life[2];
     int log = open_log(broker);
     REQUIRE(pipe(life) == 0, "pipe: %s", strerror(errno));
@@ -549,9 +561,7 @@ static void broker_free(void *user) {
     for (size_t i = 0; i < BROKER_PORTS; i++) {
         close(broker->port_locks[i]);
     }
-    if (broker->clocks != NULL) {
-        munmap(broker->clocks, sizeof *broker->clocks);
-    }
+    munmap(broker->clocks, sizeof *broker->clocks);
     free(broker->config);
     free(broker->log);
     free(broker);
@@ -566,6 +576,7 @@ __attribute__((format(printf, 1, 0))) static struct broker *new_broker(const cha
     snprintf(broker->dir, sizeof broker->dir, "/tmp/subfilter-test-XXXXXX");
     REQUIRE(mkdtemp(broker->dir) != NULL, "%s: %s", broker->dir, strerror(errno));
     reserve_ports(broker);
+    make_clocks(broker);
     close(open_log(broker));
     if (log_events < 0) {
         log_events = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);

@@ -381,6 +381,10 @@ struct client *client_open(struct broker *broker, const char *id) {
     return client_connect(broker, &(struct client_options){.id = id});
 }
 
+struct broker *client_broker(const struct client *client) {
+    return client->broker;
+}
+
 bool client_session_present(const struct client *client) {
     return client->session_present;
 }

@@ -48,6 +48,7 @@ static void await_everything(void) {
 static void start(const char *old_settings) {
     old = broker_start(SQLITE LISTENER("") "%s", old_settings);
     new = broker_new(" ");
+    broker_start_clocks(new);
     open_line();
     char address[64];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\n", broker_port(old, 2));

@@ -143,6 +143,8 @@ static void test_a_bridge_that_returns(void) {
                                                      .retain = true});
             strcat(strcat(expected, expected[0] == '\0' ? "" : " "), topic + 2);
         }
+        broker_start_clocks(edge);
+        broker_start_clocks(hub);
         relay_open(broker_port(hub, 2), broker_port(hub, 1));
         CHECK(client_await(reader, strlen(rows[i].payloads)), "row %zu", i);
         CHECK_CROSSED(reader, writer, expected);
@@ -175,6 +177,7 @@ static void test_qos_0_waits_for_a_bridge(void) {
             publish(node, "t", "data", 0, NULL);
         }
         client_ping(node);
+        broker_start_clocks(connecting);
         relay_open(broker_port(listening, 2), broker_port(listening, 1));
         CHECK(client_await(host, N), "the data, case %d", source_connects);
         publish(node, "t", "death", 1, NULL);
@@ -201,9 +204,11 @@ static struct broker *start_star_edge(struct broker *hub, char name, const char 
                                  "topic edge-b/# in 1",
                                  in,
                                  NULL};
-    return broker_start(PLUGIN PERSISTENT LISTENER("") "%s%s%s",
-                        manual_example("recommended-configuration"),
-                        adapted_example("star-edge", lines), more);
+    struct broker *edge = broker_start(PLUGIN PERSISTENT LISTENER("") "%s%s%s",
+                                       manual_example("recommended-configuration"),
+                                       adapted_example("star-edge", lines), more);
+    broker_start_clocks(edge);
+    return edge;
 }
 
 static struct client *star_reader(struct broker *broker) {
@@ -403,6 +408,7 @@ static void test_a_burst_after_an_edge_has_expired(void) {
     subscribe(dashboard, "+/temp", 1);
     struct client *writer = client_open(edges[1], "writer");
     broker_stop(edges[0]);
+    broker_start_clocks(hub);
     REQUIRE(broker_await_log(hub, "Expiring client edge0 due to timeout"), "no expiry");
     for (int i = 0; i < N; i++) {
         client_publish_later(

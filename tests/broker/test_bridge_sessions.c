@@ -51,6 +51,7 @@ static void check_session_survives(const char *name) {
     broker_stop_clocks(remote);
     broker_run(remote);
     struct broker *local = broker_start(LISTENER("") "%s\n", bridge_of(name, remote));
+    broker_start_clocks(local);
     struct client *reader = client_open(local, "reader");
     subscribe(reader, "t", 1);
     relay_cut(connect_bridge(remote));

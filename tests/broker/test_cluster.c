@@ -76,6 +76,7 @@ static void open_clients(struct cluster *cluster, size_t i) {
 static void prepare_cluster(struct cluster *cluster, size_t n) {
     for (size_t i = 0; i < N_NODES; i++) {
         cluster->nodes[i] = broker_new(" ");
+        broker_start_clocks(cluster->nodes[i]);
     }
     cluster->n = n;
 }

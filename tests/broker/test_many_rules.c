@@ -148,6 +148,7 @@ static void test_removed_rules_leave_no_topics(void) {
     client_clear(watcher);
     write_rules(N - N_KEPT, N, 0);
     broker_reload(broker);
+    advance_clocks(watcher, 1);
     REQUIRE(client_await(watcher, 2 * (N - N_KEPT)), "the changes");
     CHECK(client_count_payload(watcher, "") == N - N_KEPT, "deletions");
     CHECK(broker_await_line(broker, "read: rule", "\" added, and more.\n"),

@@ -12,11 +12,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 enum {
     N_TOPICS = 12,
-    ORDINARY_S = 3,
+    ORDINARY_MESSAGES = 10000,
     LONG_MESSAGES = 100000,
     EVERY = 1, /* Subscription Identifiers */
     UNLESS,
@@ -39,12 +38,6 @@ static struct {
     int got[N_KINDS]; /* the number that has arrived last */
     int n_got[N_KINDS];
 } topics[N_TOPICS];
-
-static double now_s(void) {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
 
 static void publish_one(struct client *writer, uint64_t *random, int number) {
     size_t topic = test_random(random) % N_TOPICS;
@@ -91,29 +84,32 @@ static void subscribe_all(struct client *reader) {
     }
 }
 
-/* Publish for a while. `disturb` is called now and then. Returns how long it took. */
+/* Publish for a while. `disturb` is called now and then. Returns the seconds that have passed. */
 static double run(struct client *reader, struct client *writer,
                   void (*disturb)(struct client *, uint64_t *)) {
     uint64_t random = test_seed();
-    double start_s = now_s();
+    int64_t passed_ms = 0;
     memset(topics, 0, sizeof topics);
-    for (int number = 1; test_long() ? number <= LONG_MESSAGES : now_s() < start_s + ORDINARY_S;
-         number++) {
+    for (int number = 1; number <= (test_long() ? LONG_MESSAGES : ORDINARY_MESSAGES); number++) {
         publish_one(writer, &random, number);
         if (test_random(&random) % 50 == 0) {
+            int64_t step_ms = (int64_t)(test_random(&random) % 200);
+            broker_pass_time(client_broker(writer), step_ms);
+            passed_ms += step_ms;
             REQUIRE(client_flush(writer), "flush");
             read_all(reader);
             disturb(reader, &random);
         }
     }
     REQUIRE(client_flush(writer), "flush");
+    advance_clocks(writer, 1);
+    passed_ms += 1020;
     while (!has_last(EVERY) || !has_last(UNLESS) || !has_last(PLAIN)) {
         REQUIRE(client_await(reader, 1), "the last messages");
         read_all(reader);
     }
-    double took_s = now_s() - start_s;
     CHECK(client_fence(reader, writer) == 0, "nothing more");
-    return took_s;
+    return (double)passed_ms / 1000;
 }
 
 static void leave_alone(struct client *reader, uint64_t *random) {

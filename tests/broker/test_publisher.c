@@ -7,7 +7,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include <uthash.h>
 
@@ -15,12 +14,6 @@
 #define RULES_LINE "plugin_opt_config_file @DIR@/rules.json\n"
 
 static const char *const names[] = {"publisher", "publisher_user", "received"};
-
-static long long now_ms(void) {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (long long)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static const char *or_none(const char *text) {
     return text == NULL ? "(none)" : text;
@@ -63,13 +56,13 @@ static void test_live_and_retained_messages(void) {
                 .retain = true,
                 .user = rows[i].protocol == 5 ? USER("unit", "C") : NULL,
             };
-            long long before = now_ms();
+            broker_pass_time(broker, 7);
             client_publish(writer, &sent);
             REQUIRE(client_await(reader, 1), "QoS %d", qos);
             const struct message *message = client_message(reader, 0);
             const char *received = or_none(message_user(message, "received"));
             check_publisher(message, rows[i].id, rows[i].user);
-            CHECK(atoll(received) >= before && atoll(received) <= now_ms(), "%s", received);
+            CHECK(atoll(received) == broker_wall_ms(broker), "%s", received);
             CHECK((message_user(message, "unit") != NULL) == (rows[i].protocol == 5), "its own");
             client_clear(reader);
         }
@@ -144,6 +137,7 @@ static void test_wills(void) {
                                                  .expiry_s = 3600};
             client_drop(client_connect(broker, &dying));
         }
+        advance_clocks(reader, 2);
         REQUIRE(client_await(reader, 1), "delay %u", delay_s);
         check_nobody(client_message(reader, 0));
         CHECK_ARRIVED(reader, reader, "yes");

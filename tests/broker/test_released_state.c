@@ -202,6 +202,7 @@ static void test_1_1_0_with_both_stores(void) {
 /* The client gets `n` messages. The last one was deferred, and has kept its properties. */
 static void check_deferred(struct broker *broker, const char *id, size_t n, const char *payloads) {
     struct client *client = keep(broker, id);
+    broker_start_clocks(broker);
     REQUIRE(client_await(client, n), "%s: the deferred message", id);
     CHECK(message_user(client_message(client, n - 1), "x") != NULL, "%s: its User Property", id);
     CHECK_ARRIVED(client, client, payloads);

@@ -364,6 +364,7 @@ static void test_wills(void) {
         reload(broker, TENANTS);
         client_drop(dying[1]);
         client_drop(dying[0]);
+        advance_clocks(admin, 2);
         CHECK(client_await(admin, 1), "delay %u", delay_s);
         CHECK_ARRIVED(admin, admin, "acme");
         reload(broker, "{}");
@@ -727,6 +728,7 @@ static void test_counters(void) {
     CHECK(broker_await_log(broker,
                            "rule \"tenants\" denied 1 message, the first from client a on 't/1'."),
           "write");
+    advance_clocks(admin, 1);
     while (client_count_payload(admin, "2") == 0) {
         REQUIRE(client_await(admin, client_count(admin) + 1), "no counter of 2");
     }

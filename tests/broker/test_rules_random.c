@@ -588,6 +588,8 @@ static void test_random_rules(void) {
             subscribe_again(&world);
         } else if (what < 32) {
             restart_all(&world);
+        } else if (what < 50) {
+            broker_pass_time(world.broker, pick(&world, 1000));
         } else {
             publish_one(&world);
         }

@@ -295,7 +295,8 @@ static void test_expiry_ends_the_filter(void) {
         subscribe(readers[i], "t?x=1", 1);
         client_disconnect(readers[i]);
     }
-    for (size_t i = 0; i < N_ROWS(ids); i++) { /* in any order, and perhaps a second apart */
+    broker_pass_time(broker, 2000);
+    for (size_t i = 0; i < N_ROWS(ids); i++) { /* in any order */
         REQUIRE(broker_await_log(broker, "Expiring client "), "no expiry");
     }
     client_ping(writer);
@@ -477,6 +478,7 @@ static void test_a_burst_after_a_no_local_session_has_expired(void) {
     subscribe(dashboard, "alarms?level=3", 1);
     subscribe(dashboard, "+/temp", 1);
     raw_disconnect(gone);
+    advance_clocks(dashboard, 2);
     REQUIRE(broker_await_log(broker, "Expiring client gone due to timeout"), "no expiry");
     freeze(broker);
     for (uint16_t i = 1; i <= N; i++) {
@@ -520,6 +522,7 @@ static void test_memory_does_not_grow_with_ended_sessions(void) {
     snprintf(last, sizeof last, "s%08u", (n - 1) / 2 * 2);
     char text[64];
     snprintf(text, sizeof text, "Expiring client %s due to timeout", last);
+    advance_clocks(writer, 2);
     CHECK(broker_await_log(broker, text), "the last one does not expire");
     client_ping(writer);
 }

@@ -78,7 +78,7 @@ static struct raw *new_reader(void) {
 /* Read and acknowledge these messages of report_under_many_births. */
 static void check_names(struct raw *reader, int first, int end) {
     for (int i = first; i < end; i++) {
-        char expected[16];
+        char expected[32];
         snprintf(expected, sizeof expected, "{\"m%d\":5}", i / DATA_EACH);
         const struct raw_packet *packet = raw_expect(reader, RAW_PUBLISH);
         REQUIRE(

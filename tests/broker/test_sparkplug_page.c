@@ -308,6 +308,7 @@ static void join_cluster(struct broker *broker, const char *name, struct broker 
                      "remote_clientid node.%s\nremote_username node.%s\nnotifications false\n"
                      "restart_timeout 1\ntopic \"%%23?sql:cluster IS NULL\" in 2\n",
                      name, broker_port(other, 1), other_name, name, name);
+    broker_start_clocks(broker);
 }
 
 static void test_a_rebirth_brings_names_back_in_a_cluster(void) {

@@ -129,6 +129,7 @@ static void test_delayed_wills(void) {
             .topic = "t", .payload = rows[i].payload, .qos = 1, .user = USER("x", rows[i].x)};
         client_drop(dying(broker, rows[i].payload, &will, rows[i].delay_s, rows[i].expiry_s));
     }
+    advance_clocks(writer, 2);
     REQUIRE(client_await(reader, 3), "the wills do not come");
     CHECK(client_fence(reader, writer) == 3 && client_count_payload(reader, "c") == 0, "%zu",
           client_count(reader));
@@ -243,6 +244,7 @@ static void test_sys_messages(void) {
         const struct subscribe subscribe = {.topic = texts[i], .retain_handling = 2};
         REQUIRE(client_subscribe_with(readers[i], &subscribe) == 0, "%s", texts[i]);
     }
+    advance_clocks(writer, 1);
     REQUIRE(client_await(readers[1], 1), "no uptime");
     CHECK(strcmp(client_message(readers[1], 0)->topic, "$SYS/broker/uptime") == 0, "uptime");
     CHECK_ARRIVED(readers[0], writer, "");

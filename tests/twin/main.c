@@ -229,6 +229,10 @@ static bool execute(void) {
             run.random = test_random(&run.random); /* near numbers begin far apart */
             act();
             settle();
+            /* The plugin does some work only once a second. With TURNS, time passes in steps of its own. */
+            if (!has(TURNS) && often(10)) {
+                pass_time(below(2000));
+            }
         }
     }
     run.step -= run.failed && run.step > 0 ? 1 : 0;
@@ -320,9 +324,6 @@ static void open_run(const struct mix *mix) {
     for (enum side side = 0; side < SIDES; side++) {
         run.brokers[side] = broker_new("%s", "");
         broker_expect_failure(run.brokers[side]); /* execute looks at the status */
-        if (has(TURNS)) {
-            broker_stop_clocks(run.brokers[side]);
-        }
         for (int i = 0; i < CLIENTS; i++) {
             run.clients[i].wires[side].fd = -1;
         }

@@ -10,8 +10,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-enum { TIMEOUT_MS = 3000 }; /* for a keepalive or a Session Expiry of one second */
-
 /* ---- moves ----------------------------------------------------------------------------------------------------- */
 
 static void send_move(struct move *move) {
@@ -108,6 +106,14 @@ static void pause_broker(enum side side) {
     wire_put_publish(admin, &(struct publish){.topic = "$CONTROL/test/v1", .payload = "freeze"});
     wire_flush(admin);
     broker_await_frozen(run.brokers[side]);
+}
+
+void pass_time(int64_t ms) {
+    for (enum side side = 0; side < SIDES && !run.failed; side++) {
+        struct wire *admin = &run.admins[side];
+        broker_pass_time(run.brokers[side], ms);
+        REQUIRE(wire_settle(admin) == 0 && wire_settle(admin) == 0, "the admin gets no answer");
+    }
 }
 
 static void play_turn(struct turn *turn) {

@@ -58,7 +58,7 @@ enum feature {
     DATABASE = 1 << 5,   /* mosquitto.db; the brokers are stopped, killed and started */
     SQLITE = 1 << 6,     /* the same with persist-sqlite */
     LATE = 1 << 7,       /* the plugin is added when the brokers start for the second time */
-    EXPIRY = 1 << 8,     /* sessions expire, which takes seconds */
+    EXPIRY = 1 << 8,     /* sessions expire */
     KICKS = 1 << 9,      /* another plugin disconnects clients and takes subscriptions away */
     ROLES = 1 << 10,     /* dynamic security does, and it refuses subscriptions and messages */
     PUBLISHES = 1 << 11, /* another plugin publishes */
@@ -307,6 +307,11 @@ void write_subscription(enum side side, const char *group, const char *topic, un
 /* ---- pair.c ---------------------------------------------------------------------------------------------------- */
 
 const char *name_of(int client);
+
+enum { TIMEOUT_MS = 3000 }; /* for a keepalive or a Session Expiry of one second */
+
+/* Move the clocks of both brokers, and let them notice. */
+void pass_time(int64_t ms);
 
 /* Start both brokers, and connect the admins. The first time their folders are emptied; the plugin may be added at the
  * second. */
