@@ -20,6 +20,7 @@ static struct broker *start_changed(const char *fact) {
     CHECK(broker_log_count(broker, "self-check failed") == 0, "a healthy broker");
     setenv("FALSE_FACT", fact, 1);
     restart(broker);
+    advance_clocks(client_open(broker, "clock"), 2);
     return broker;
 }
 
@@ -68,6 +69,7 @@ static void test_a_broker_that_would_retain_deferred_messages(void) {
             client_publish(
                 mirror, &(struct publish){.topic = "t", .payload = "v", .qos = 1, .retain = true});
         }
+        advance_clocks(mirror, 1);
         REQUIRE(client_await(mirror, 2), "the deferred message arrives");
         CHECK(client_message(mirror, 1)->retain == !is_changed, "its flag");
         CHECK(broker_log_count(broker, "without their retain flag") == (size_t)is_changed,

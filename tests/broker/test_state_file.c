@@ -259,6 +259,7 @@ static void test_a_full_disk(void) {
 
     /* When there is room again all is well by itself. */
     limit_files(broker, 0);
+    advance_clocks(writer, 10);
     CHECK(broker_await_log(broker, "can be written again; filters are accepted"), "log");
     subscribe(other, "t?x=1", 1);
     save(broker, other);
