@@ -127,11 +127,37 @@ def site():
     return Site()
 
 
+def test_300_jobs_with_a_dead_worker_new_names_a_restart_and_a_bad_job(site):
+    site.collect_failures('-E')
+    first, second, idle = (Worker(site, command, THROWING) for command in STARTS)
+    idle.stop(signal.SIGKILL)
+    site.log.await_line('Client w3 ')
+    jobs = site.order(100)
+    site.await_only(jobs)
+
+    first.stop()
+    second.stop()
+    site.restart()
+    queued = site.order(30)
+    for command in STARTS[:2]:
+        Worker(site, command.replace('.js ', '.js new-'), THROWING)
+    for payload in '{"amount":10}', '{"amount":20}', BAD_JOB:
+        site.publish(payload)
+    jobs |= site.order(169)
+    site.await_only(jobs)
+    assert site.collect_failures('-C 1') == [BAD_JOB]
+
+    for name in 'w1', 'w2', 'w3':
+        Worker(site, LEAVE.replace('w3', name), answer=f'{name} has left')
+    site.await_only(jobs | queued)
+    assert len(jobs | queued | {BAD_JOB}) == 300
+
+
 def test_three_workers_share_300_jobs_through_a_restart_and_a_changed_filter(site):
     workers = [Worker(site, command) for command in STARTS]
-    jobs = site.order(90)
+    jobs = site.order(150)
     site.restart()
-    jobs |= site.order(90)
+    jobs |= site.order(30)
     site.await_only(jobs)
     assert min(len(worker.jobs) for worker in workers) >= 30
 
@@ -173,11 +199,12 @@ def test_unsubscribing_from_the_old_filter_ends_the_new_one(site):
 
 
 @pytest.mark.parametrize('interrupt', [Site.restart, Site.crash_after_a_save])
-def test_a_dead_worker_keeps_its_turns_until_it_is_removed(site, interrupt):
-    Worker(site, STARTS[0])
+def test_a_dead_worker_keeps_its_queue_until_it_is_removed(site, interrupt):
+    Worker(site, STARTS[0]).stop()
     Worker(site, STARTS[2]).stop(signal.SIGKILL)
     interrupt(site)
     jobs = site.order(60)
+    Worker(site, STARTS[0])
     leaver = Worker(site, LEAVE, answer='w3 has left')
     later = site.order(30)
     site.await_only(jobs | later)
@@ -185,6 +212,7 @@ def test_a_dead_worker_keeps_its_turns_until_it_is_removed(site, interrupt):
 
     leaver.stop()
     site.run(END_SESSION)
+    assert not site.connect('w3').is_resumed
     interrupt(site)
     site.await_only(jobs | later | site.order(30))
 
