@@ -82,8 +82,8 @@ class Site(Process):
         self.run(f'{manual.example("workers-failures").strip()} {until}')
         return (self.folder / 'failed.log').read_text().splitlines()
 
-    def publish(self, payload):
-        self.shop.ping(mqtt.publication('orders', payload.encode(), [], qos=1))
+    def publish(self, *payloads):
+        self.shop.ping(b''.join(mqtt.publication('orders', payload.encode(), [], qos=1) for payload in payloads))
 
     def order(self, n_jobs, amount=500):
         """Publish jobs, each after two small orders: strict turns would give all to one of three workers."""
@@ -91,7 +91,7 @@ class Site(Process):
         for value in [10, 20, amount] * n_jobs:
             self.n_orders += 1
             payloads.append(json.dumps({'id': self.n_orders, 'amount': value}) + '\n')
-            self.publish(payloads[-1].strip())
+        self.publish(*map(str.strip, payloads))
         return set(payloads[2::3])
 
     def await_only(self, jobs):
@@ -141,8 +141,7 @@ def test_300_jobs_with_a_dead_worker_new_names_a_restart_and_a_bad_job(site):
     queued = site.order(30)
     for command in STARTS[:2]:
         Worker(site, command.replace('.js ', '.js new-'), THROWING)
-    for payload in '{"amount":10}', '{"amount":20}', BAD_JOB:
-        site.publish(payload)
+    site.publish('{"amount":10}', '{"amount":20}', BAD_JOB)
     jobs |= site.order(169)
     site.await_only(jobs)
     assert site.collect_failures('-C 1') == [BAD_JOB]
