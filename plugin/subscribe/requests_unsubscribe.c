@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The part of requests.h for UNSUBSCRIBE: it finds the subscription that an entry names, and ends it.
+ */
+#include "plugin/subscribe/requests.h"
+
+#include "plugin/broker/broker.h"
+#include "plugin/broker/quirks.h"
+#include "plugin/outbox/replays.h"
+#include "plugin/store/broker_tree.h"
+#include "plugin/subscribe/requests_internal.h"
+
+#include <string.h>
+
+/* Shorten an entry to `topic`, unless its '?' is known to be an ordinary character. false: out of memory. */
+static bool shorten_entry(struct requests *requests, const struct mosquitto *client, char *entry, const char *topic) {
+    bool has_filter = store_find(requests->store, client, topic) != NULL;
+    bool may_be_literal = !has_filter || !requests_can_filter(requests, client);
+    bool is_literal = may_be_literal && store_find(requests->store, client, entry) != NULL;
+    if (is_literal || (!has_filter && !requests_may_filter(requests, client))) {
+        return true;
+    }
+    if (may_be_literal && (requests->pending.literal = strdup(entry)) == NULL) {
+        return false;
+    }
+    memcpy(entry, topic, strlen(topic) + 1);
+    requests->pending.client = client;
+    return true;
+}
+
+int requests_check_unsubscribe(struct requests *requests, struct mosquitto_evt_acl_check *check) {
+    requests_forget_pending(requests); /* if there still is one, another plugin has denied it */
+    char *entry = quirk_writable_topic(check->topic);
+    char *topic = strchr(entry, '?') == NULL ? NULL : requests_topic_of(entry);
+    bool has_memory = topic == NULL || shorten_entry(requests, check->client, entry, topic);
+    mosquitto_free(topic);
+    return has_memory ? MOSQ_ERR_PLUGIN_IGNORE : MOSQ_ERR_NOMEM;
+}
+
+/* Whether the client has subscribed to exactly `text`, where a '?' does not begin a filter. An MQTT 3 client can do
+ * that. The broker still has the subscription afterwards, but without its options. So ask only when no plugin can deny
+ * the UNSUBSCRIBE any more. */
+static bool is_held_literally(const struct requests *requests, const struct mosquitto *client, char *text) {
+    if (store_find(requests->store, client, text) != NULL) {
+        return true; /* the broker may know its share group by another name */
+    }
+    char *id = (char *)(uintptr_t)mosquitto_client_id(client);
+    const struct mosquitto_subscription subscription = {.clientid = id, .topic_filter = text};
+    return broker_tree_remove(id, text) && mosquitto_subscription_add(&subscription) <= 0;
+}
+
+/* Replace the text of the event, which the broker frees. false: out of memory. */
+static bool set_text(struct mosquitto_evt_unsubscribe *event, char *text) {
+    if (text != NULL) {
+        event->data.topic_filter = text;
+    }
+    return text != NULL;
+}
+
+/* The check has left this entry whole. It can still name a filter, if another plugin has changed its topic since.
+ * Returns the topic filter, new from mosquitto_malloc, or NULL. */
+static char *find_rewritten(const struct requests *requests, const struct mosquitto *client, char *entry) {
+    char *topic = strchr(entry, '?') == NULL ? NULL : requests_topic_of(entry);
+    if (topic != NULL && store_find(requests->store, client, topic) != NULL &&
+        !is_held_literally(requests, client, entry)) {
+        return topic;
+    }
+    mosquitto_free(topic);
+    return NULL;
+}
+
+/* End the subscription to `text`. */
+static int unsubscribe(struct requests *requests, struct mosquitto_evt_unsubscribe *event, const char *text) {
+    replacements_unsubscribed(&requests->slips->replacements, event->client, text);
+    struct subscription *held = store_find(requests->store, event->client, text);
+    const char *in_broker = held != NULL && held->section->shared != NULL ? held->section->text : text;
+    if (in_broker != event->data.topic_filter && !set_text(event, mosquitto_strdup(in_broker))) {
+        return MOSQ_ERR_NOMEM;
+    }
+    if (held != NULL) {
+        replays_unsubscribed(held->schedule);
+        store_unsubscribe(requests->store, held);
+    } else {
+        store_unsubscribe_plain(requests->store, event->client, text);
+    }
+    return MOSQ_ERR_SUCCESS;
+}
+
+int requests_unsubscribe(struct requests *requests, struct mosquitto_evt_unsubscribe *event) {
+    char *text = event->data.topic_filter;
+    char *literal = requests->pending.literal;
+    char *rewritten = NULL;
+    if (requests->pending.client != event->client) {
+        rewritten = find_rewritten(requests, event->client, text);
+    } else if (literal != NULL && is_held_literally(requests, event->client, literal)) {
+        text = literal;
+    }
+    int rc = unsubscribe(requests, event, rewritten != NULL ? rewritten : text);
+    mosquitto_free(rewritten);
+    requests_forget_pending(requests);
+    return rc;
+}
