@@ -6,6 +6,7 @@ import signal
 
 import mqtt
 import pytest
+from brokers import USER_LINE
 from connection import open_socket
 from process import STORES
 from work_queue import COMMANDS, GROUP, PLUGIN, SCARCE_MEMORY, TENANTS, UNFILTERED, UNSHARED, WorkQueue, orders
@@ -408,3 +409,60 @@ def test_an_acl_that_changes_during_the_stop(queue):
     queue.restart()
     queue.send_jobs()
     assert queue.queued('w', user='bob') == 0
+
+
+# ---- persistence that a reload changes ----
+
+NEW_LOCATION = 'persistence_location has changed'
+
+
+def reload_with(queue, configuration):
+    queue.configuration = configuration
+    queue.write('mosquitto.conf', f'{USER_LINE}\n{configuration}')
+    queue.signal(signal.SIGHUP)
+
+
+def add_by_reload(queue, *lines):
+    whole = queue.configuration
+    for line in lines:
+        queue.configuration = queue.configuration.replace(line + '\n', '')
+    queue.restart()
+    reload_with(queue, whole)
+
+
+def test_a_reload_that_sets_the_location_asks_for_a_restart(queue):
+    add_by_reload(queue, 'persistence true', f'persistence_location {queue.folder}/')
+    assert 'to a path, and restart' in queue.log()
+    assert 'Restart the broker, and then let clients subscribe again' in queue.log()
+    queue.restart()
+    queue.worker('w', UNSHARED).leave()
+    queue.signal(signal.SIGHUP)
+    queue.restart()
+    queue.send_jobs()
+    assert (queue.queued('w'), queue.log().count(NEW_LOCATION)) == (10, 1)
+
+
+def test_a_reload_that_moves_the_location_asks_to_move_the_state_file(queue):
+    queue.worker('w', GROUP).leave()
+    (queue.folder / 'new').mkdir()
+    reload_with(queue, queue.configuration.replace(f'{queue.folder}/\n', f'{queue.folder}/new/\n'))
+    assert 'Stop the broker, move subscription-filter.jsonl to the new folder' in queue.log()
+    queue.stop()
+    (queue.folder / 'subscription-filter.jsonl').rename(queue.folder / 'new/subscription-filter.jsonl')
+    queue.start()
+    queue.send_jobs()
+    assert queue.queued('w') == 10
+
+
+@pytest.mark.parametrize('state_file, n_warnings', [('none', 0), ('{folder}/filters', 1)])
+def test_a_new_location_beside_the_setting_state_file(state_file, n_warnings):
+    with WorkQueue(f'plugin_opt_state_file {state_file}\n') as queue:
+        add_by_reload(queue, 'persistence true', f'persistence_location {queue.folder}/')
+        assert queue.log().count(NEW_LOCATION) == queue.log().count('Restart the broker.') == n_warnings
+
+
+def test_a_restart_names_persistence_that_only_a_reload_has_switched_on(queue):
+    add_by_reload(queue, 'persistence true')
+    queue.worker('w', GROUP).leave()
+    queue.restart()
+    assert 'in a run that had started without persistence true' in queue.log()
