@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The list in the pipe has pairs of a client identifier and a text, each NUL-terminated. An empty identifier ends it.
+ */
+#include "plugin/store/saved_groups.h"
+
+#include "plugin/broker/log.h"
+#include "plugin/broker/quirks.h"
+#include "plugin/store/broker_tree.h"
+#include "plugin/store/subscription_text.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* ---- the child process ---- */
+
+static int to_parent = -1; /* -1 in the broker itself */
+
+static void write_text(const char *text) {
+    if (dprintf(to_parent, "%s%c", text, '\0') < 0) {
+        _exit(EXIT_FAILURE);
+    }
+}
+
+void saved_groups_note(const struct mosquitto *client, const char *text) {
+    if (to_parent >= 0 && (share_has_filter(text) || share_is_parked(text))) {
+        write_text(mosquitto_client_id(client));
+        write_text(text);
+    }
+}
+
+static int list_client(const struct mosquitto *client, void *store) {
+    store_kick(store, client, false);
+    return MOSQ_ERR_SUCCESS;
+}
+
+static _Noreturn void write_list(struct store *store, int fd) {
+    to_parent = fd;
+    quirk_silence_child(fd);
+    mosquitto_apply_on_all_clients(list_client, store);
+    write_text("");
+    _exit(EXIT_SUCCESS);
+}
+
+/* ---- the broker's process ---- */
+
+/* A member without a filter has no witness. It stays in the group, under the client's name for it. Changes `text`.
+ * false: out of memory. */
+static bool keep_if_unfiltered(const struct store *store, char *client_id, char *text) {
+    subscription_write_plain(text, text);
+    const struct state_record *record = state_records_find(store->restored, client_id, text);
+    if (record == NULL || record->replaced || strcmp(record->filter, ALWAYS_TRUE) != 0) {
+        return true;
+    }
+    const struct mosquitto_subscription member = {
+        .clientid = client_id,
+        .topic_filter = text,
+        .identifier = record->terms.identifier,
+        .options = record->terms.options,
+    };
+    return mosquitto_subscription_add(&member) <= 0;
+}
+
+/* Closes `fd`. false: the list is incomplete, or memory has run out. */
+static bool remove_listed(const struct store *store, int fd, size_t *n_listed) {
+    FILE *list = fdopen(fd, "r");
+    if (list == NULL) {
+        (void)close(fd);
+        return false;
+    }
+    char *id = NULL, *text = NULL;
+    size_t id_size = 0, text_size = 0;
+    ssize_t id_bytes;
+    bool has_memory = true;
+    while ((id_bytes = getdelim(&id, &id_size, '\0', list)) > 1 && getdelim(&text, &text_size, '\0', list) > 0) {
+        has_memory &= broker_tree_remove(id, text) && keep_if_unfiltered(store, id, text);
+        ++*n_listed;
+    }
+    free(id);
+    free(text);
+    (void)fclose(list);
+    return has_memory && id_bytes == 1;
+}
+
+static bool list_and_remove(struct store *store, size_t *n_listed) {
+    int ends[2];
+    if (pipe(ends) != 0) {
+        return false;
+    }
+    const pid_t child = fork();
+    if (child == 0) {
+        write_list(store, ends[1]);
+    }
+    (void)close(ends[1]);
+    const bool is_done = remove_listed(store, ends[0], n_listed);
+    while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR) {
+    }
+    return is_done;
+}
+
+void saved_groups_remove(struct store *store) {
+    size_t n = 0;
+    if (!list_and_remove(store, &n)) {
+        log_warning("could not check the restored subscriptions, for lack of memory or of a child process. If this "
+                    "broker saves shared subscriptions, their clients can get unwanted and double messages. Mosquitto "
+                    "2.1.2 saves none. With a later one, raise the broker's limits and restart.");
+    } else if (n > 0) {
+        log_notice("the broker has restored shared subscriptions under the plugin's internal names: %zu. They are "
+                   "replaced by those in the state file.",
+                   n);
+    }
+}
