@@ -28,7 +28,7 @@ def repeated(letter: str) -> bytes:
     return message('t', 0, [('p', letter * 250)] * 250)
 
 
-def any_of(n: int, part: str) -> str:
+def either(n: int, part: str) -> str:
     return 'sql:' + many(n, part, ' OR ')
 
 
@@ -52,9 +52,9 @@ COSTLY = {
         'sql:' + many(140, '.a@.b = 1', ' OR '),
         message('t', [{'a101': {'b': 7}}] * 3800),
     ),
-    '[*] beside a number of 60,000 digits': (any_of(16, '.a[*] > .x') + ' OR p = {0}', unparsed(a=ONES, x=LONG_REAL)),
+    '[*] beside a number of 60,000 digits': (either(16, '.a[*] > .x') + ' OR p = {0}', unparsed(a=ONES, x=LONG_REAL)),
     '[*] beside a LIKE': (
-        any_of(8, ".a[*] = (.s LIKE '%25a_b@%25')"),
+        either(8, ".a[*] = (.s LIKE '%25a_b@%25')"),
         message('t', {'a': [True] * 256, 's': 'a' * 63000}),
     ),
     '[*] beside 150 operators': ('sql:.a[*] < ' + '.x * ' * 150 + '.x - {0}', unparsed(a=ONES, x=1)),
@@ -67,17 +67,23 @@ COSTLY = {
         message('t', {'a': ['a' * 250] * 256}),
     ),
     '[*] in 256 numbers': (f"sql:.a[*] IN ({many(256, '2@', ',')})", unparsed(a=ONES)),
-    'becomes, [*] with long numbers': ('becomes&' + any_of(16, '.a[*] < @'), unparsed(a=f'[{LONG_REAL},null]')),
-    '16 members that 32,000 elements lack': (any_of(16, '.a[*].k@ = 1'), message('t', {'a': [1] * 32000})),
+    'becomes, [*] with long numbers': ('becomes&' + either(16, '.a[*] < @'), unparsed(a=f'[{LONG_REAL},null]')),
+    'ANY with 60 operators': ('sql:ANY(.a[*]' + ' - .x' * 60 + ' = {0})', unparsed(a=ONES, x=HUGE)),
+    'ANY with 30 BITs': ('sql:ANY(.a[*]' + ' * BIT(.x,63)' * 30 + ' = 2{0})', unparsed(a=ONES, x=HUGE)),
+    'ANY with 16 members that 32,000 elements lack': (
+        f"sql:ANY({many(16, '.a[*].k@ = 1', ' OR ')})",
+        message('t', {'a': [1] * 32000}),
+    ),
+    '16 members that 32,000 elements lack': (either(16, '.a[*].k@ = 1'), message('t', {'a': [1] * 32000})),
     'a long name after [*]': (f".a[*].{LONG * 16}{{0}}=1", message('t', {'a': [1] * 32000})),
     'a long number in a selector after [*]': (f".a[*][k:1.{HUGE * 16}{{0}}]=1", message('t', {'a': [[]] * 21000})),
     'selectors with integers of 240 digits': (
-        any_of(8, f".a[k:'{HUGE}@'] = 1"),
+        either(8, f".a[k:'{HUGE}@'] = 1"),
         message('t', {'a': [{'k': 1}] * 8000}),
     ),
     '500 operators on a number of 60,000 digits': ('sql:' + '.x - ' * 499 + '1 = {0}', unparsed(x=LONG_REAL)),
     '160 BITs of an integer after 60,000 zeros': (
-        any_of(160, 'BIT(p,63)=2@'),
+        either(160, 'BIT(p,63)=2@'),
         message('t', 0, [('p', '0' * 60000 + HUGE)]),
     ),
     '100 comparisons beyond 64 bits, 250 properties': (
@@ -85,10 +91,14 @@ COSTLY = {
         message('t', 0, [('p', '1')] + [('p', '9' * 250)] * 249),
     ),
     '250 IS NULL, broken JSON after 65,000 blanks': (
-        any_of(249, '.a IS NULL') + ' OR p = {0}',
+        either(249, '.a IS NULL') + ' OR p = {0}',
         publication('t', b' ' * 65000 + b'{'),
     ),
-    '150 levels that a long topic lacks': (any_of(150, '$topic[-999] < @'), message('t' + f'/{LONG}' * 199, 0)),
+    '10 comparisons that need all 240 digits, 250 properties': (
+        many(10, f"p<{HUGE}@"),
+        message('t', 0, [('p', '1')] + [('p', HUGE + '99999')] * 249),
+    ),
+    '150 levels that a long topic lacks': (either(150, '$topic[-999] < @'), message('t' + f'/{LONG}' * 199, 0)),
 }
 
 

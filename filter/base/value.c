@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/base/value.h"
 
-/* How many digits the integer with this rank has at least. It has at most four more. */
+/* How many digits the integer with this rank has at least. It has at most two more. */
 static size_t least_digits(struct sf_rank rank) {
-    int n_bits;
-    (void)frexp(sf_number_of_rank(SF_NUMBER_REAL, rank).real, &n_bits);
-    return (size_t)(n_bits - 1) * 3 / 10; /* 2^10 > 10^3 */
+    const uint64_t double_bits = rank.whole < 0 ? ~rank.rest : rank.rest;
+    const size_t exponent = (size_t)(double_bits >> 52 & 0x7FF) - 1023;
+    return exponent * 301 / 1000; /* log10(2) = 0.30103 */
 }
 
 struct sf_number sf_value_digits(struct sf_value *value, const char *text) {
