@@ -73,6 +73,10 @@ void slips_examine(struct slips_watch *watch, struct subscription *subscription,
 void slips_watch_operands(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                           const struct mosquitto_evt_acl_check *check);
 
+/* The filter of a subscription that `watches_selector` has run. If several elements fit a [key:value], add a note. That
+ * ends the watch, and so do a thousand messages. It can be called in the middle of a delivery. */
+void slips_watch_selector(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message);
+
 /* The filter of a subscription is unknown for a message. If max_payload_bytes is the cause, tell the operator, and set
  * `told_size`. It can be called in the middle of a delivery. */
 void slips_note_size(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,

@@ -67,8 +67,8 @@ void report_many(const char *prefix, int n, const char *payload, bool is_retaine
 }
 
 void play(const char *topic, const char *payloads, int qos) {
-    char word[64];
-    for (int n; sscanf(payloads, "%63s%n", word, &n) == 1; payloads += n) {
+    char word[128];
+    for (int n; sscanf(payloads, "%127s%n", word, &n) == 1; payloads += n) {
         char *flag = strstr(word, "(r)");
         if (flag != NULL) {
             *flag = '\0';

@@ -101,6 +101,38 @@ def test_a_selector_needs_a_unique_key():
         assert 'by a unique key' in run('check', mistake).stderr, mistake
 
 
+def readings(*pairs):
+    return json.dumps({'list': [{'name': name, 'value': value} for name, value in pairs]})
+
+
+def test_notes_on_two_conditions_and_on_a_repeated_key_propose_any():
+    hot, crossed = readings(('temp', 31), ('temp', 20)), readings(('temp', 20), ('light', 99))
+    for result in run('check', '.list[*].name=temp&.list[*].value>30'), run(
+        'match', '.list[name:temp].value>30', '--payload', hot
+    ):
+        advice = find(r'(sql:ANY\(.*?\))', result)
+        assert matches(advice, payload=hot) and not matches(advice, payload=crossed)
+        assert 'note' not in run('check', advice).stderr
+
+
+def test_only_a_repeated_key_gets_the_note_on_a_selector():
+    once, twice = readings(('temp', 31), ('light', 1), ('light', 2)), readings(('temp', 31), ('temp', 20))
+    assert 'several' not in run('match', '.list[name:temp].value>30', '--payload', once).stderr
+    assert 'several elements fit' in run('match', '[*].list[name:temp].value>30', '--payload', f'[{twice}]').stderr
+    said = run('grep', '.list[name:temp].value>30', text=f'{once}\n{twice}\n{twice}\n').stderr
+    assert said.count('several elements fit') == 1
+
+
+def test_refusals_of_two_members_and_of_arithmetic_propose_any():
+    for mistake, wanted, other in (
+        ('.list[*].a > .list[*].b', '{"a":2,"b":1}', '{"a":2,"b":3},{"a":0,"b":1}'),
+        ('.list[*] * 2 > 5', '1,3', '1,2'),
+    ):
+        advice = 'sql:' + find(r'(ANY\(.*\))', run('check', 'sql:' + mistake))
+        assert matches(advice, payload='{"list":[%s]}' % wanted)
+        assert not matches(advice, payload='{"list":[%s]}' % other)
+
+
 def test_null_in_a_list_gets_no_filter():
     assert not matches('sql:.s[*] IS NULL', payload='{"s":[1,null]}')
     said = run('check', '.s[*]=null').stderr

@@ -89,7 +89,14 @@ def faults_of_filters(new: Build) -> Iterator[str]:
 
 def faults_of_sql(new: Build) -> Iterator[str]:
     back, forward = ('restart', builds.build(VERSION_1_12_0).plugin), ('restart', new.plugin)
-    conditions = ['AGE(.t) > 60', ".t < '2020-01-01'", 'FLOOR(.t) = 5', '."" IS NULL', '.t = 5']
+    conditions = [
+        'AGE(.t) > 60',
+        ".t < '2020-01-01'",
+        'FLOOR(.t) = 5',
+        '."" IS NULL',
+        'ANY(.d[*] = 1) IS NULL',
+        '.t = 5',
+    ]
     subscribe: Step = ('subscribe', 'c', [f'{i}?sql:{condition}' for i, condition in enumerate(conditions)])
     publish: list[Step] = [('publish', str(i), b'{"t":5}') for i in range(len(conditions))]
     rows: list[tuple[str, list[Step], str]] = [
