@@ -20,7 +20,6 @@ static struct broker *start_changed(const char *fact) {
     CHECK(broker_log_count(broker, "self-check failed") == 0, "a healthy broker");
     setenv("FALSE_FACT", fact, 1);
     restart(broker);
-    advance_clocks(client_open(broker, "clock"), 2);
     return broker;
 }
 
@@ -46,7 +45,9 @@ static void test_even_the_first_filter_is_refused(void) {
 }
 
 static void test_hidden_sessions_that_expire(void) {
-    check_noticed(start_changed("F26"), "F26");
+    struct broker *broker = start_changed("F26");
+    advance_clocks(client_open(broker, "clock"), 2);
+    check_noticed(broker, "F26");
 }
 
 /* Only a real SUBSCRIBE shows this, when it is too late to refuse it. */
