@@ -122,5 +122,5 @@ def test_each_job_arrives_once(monkeypatch, seed, n_failures):
         history = History(queue, random, has_file=rules is not None)
         for step in random.choices(list(WEIGHTS), list(WEIGHTS.values()), k=300):
             getattr(history, step)(random.choice(history.members))
-            queue.settle()
+            queue.wait(random.choice([0] * 9 + [1]))  # the plugin does some work only once a second
         history.check()

@@ -73,6 +73,7 @@ static void test_what_a_crash_brings_back(void) {
 static void let_a_second_pass(struct broker *broker) {
     client_disconnect(client_connect(
         broker, &(struct client_options){.id = "short", .keep = true, .expiry_s = 1}));
+    advance_clocks(client_open(broker, NULL), 2);
     REQUIRE(broker_await_log(broker, "Expiring client short due to timeout"), "no expiry");
 }
 
