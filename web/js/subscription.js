@@ -70,6 +70,9 @@ function withFilterInFront({topic, expression}, group) {
 /** @param {string} topicFilter */
 const withoutGroup = (topicFilter) => topicFilter.replace(/^\$share\/[^/]*\//, '');
 
+/** @param {string} topicFilter */
+const isShared = (topicFilter) => topicFilter != withoutGroup(topicFilter);
+
 /** A canonical filter as people write it: kv: is not needed. @param {string} expression */
 const readableFilter = (expression) => expression.replace(/^((?:(?!sql:|tag:)[^&=<>]*&)*)kv:/, '$1');
 

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * "Use this subscription": a tab for each target, and the buttons that copy. snippets.js and home-assistant.js write the texts.
+ */
+'use strict';
+
+/** @type {Record<string, (subscription: Subscription) => Element[]>} the rows of each tab */
+const TARGETS = {
+    mosquitto_sub: (wanted) => [programRow('mosquitto_sub', shellSnippet(subscriberFor('sh', wanted)), wanted)],
+    Python: (wanted) => [programRow('Python', pythonSnippet(subscriberFor('py', wanted)), wanted)],
+    'MQTT.js': (wanted) => [programRow('MQTT.js', nodeSnippet(subscriberFor('js', wanted)), wanted)],
+    'Node-RED': (wanted) => [nodeRedRow(wanted)],
+    Telegraf: (wanted) => [telegrafRow(wanted)],
+    'Home Assistant': homeAssistantRows,
+};
+const TARGET_NAMES = Object.keys(TARGETS);
+const TARGET_KEY = 'snippet target';
+
+let chosenTarget = TARGET_NAMES.find((name) => name == storage('localStorage')?.getItem(TARGET_KEY)) ?? TARGET_NAMES[0];
+
+/** @param {string} name */
+function chooseTarget(name) {
+    chosenTarget = name;
+    storage('localStorage')?.setItem(TARGET_KEY, name);
+    if (offered) showSnippets(offered);
+}
+
+/** @param {string} name */
+function targetTab(name) {
+    const attributes = {type: 'button', role: 'tab', name, 'aria-selected': name == chosenTarget};
+    return clickable(() => chooseTarget(name), make('button', attributes, name));
+}
+
+/** @param {Subscription} subscription */
+function showSnippets(subscription) {
+    offered = subscription;
+    show($('result'), snippetRow('Subscription', stringToCopy(subscription)));
+    showItems($('targets'), TARGET_NAMES.map(targetTab));
+    $('target').ariaLabel = chosenTarget;
+    for (const part of all('[data-targets]')) part.hidden = !part.dataset.targets?.split(',').includes(chosenTarget);
+    show($('uses'), ...TARGETS[chosenTarget](subscription));
+    $('entry-user-label').hidden = !$('uses').querySelector('[data-name="Default filter"]');
+}
+
+$('targets').onkeydown = (event) => {
+    const at = TARGET_NAMES.indexOf(chosenTarget);
+    const next = {ArrowLeft: at - 1, ArrowRight: (at + 1) % TARGET_NAMES.length, Home: 0, End: -1}[event.key];
+    if (next === undefined || event.altKey || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    const tab = itemsOf($('targets')).at(next);
+    tab?.focus();
+    tab?.click();
+};
+
+/* ---- rows, and copying them ---- */
+
+/** @param {string} page */
+const manualLink = (page, text = 'Manual') => make('a', {href: 'manual.html#' + page, target: 'manual'}, text);
+
+let copied = '';
+/** @type {Subscription | undefined} the subscription that the snippets show */
+let offered;
+/** @type {Subscription[]} the subscriptions that were copied in this visit, in any form */
+const copiedBefore = [];
+
+/**
+ * Warn if an earlier copy has the same topic filter, because a client can have only one of the two.
+ * @param {Subscription | undefined} subscription undefined: it is not valid
+ */
+function showReplaced(subscription) {
+    const isReplaced = (/** @type {Subscription} */ {topic, text}) =>
+        subscription?.isPlain == false && topic == subscription.topic && text != subscription.text;
+    const earlier = copiedBefore.filter(isReplaced).at(-1);
+    $('replaces').hidden = !earlier;
+    if (!earlier) return;
+    const link = make(
+        'a',
+        {href: 'manual.html#alarms.md#several-alarms-on-one-connection', target: 'manual'},
+        'How to have both',
+    );
+    show(
+        $('replaces'),
+        'On one connection, this would replace ',
+        make('code', earlier.isPlain ? earlier.topic : earlier.text),
+        ', which you copied before. ',
+        link,
+    );
+}
+
+/**
+ * @param {string} name
+ * @param {string} text
+ * @param {Child[]} [help]
+ */
+function snippetRow(name, text, help = [], warning = '') {
+    const button = make(
+        'button',
+        {type: 'button'},
+        text == copied ? 'Copied' : 'Copy',
+        make('span.only-heard', ` ${name}`),
+    );
+    const value = make('dd', make('p.caution', warning), make('p.label', ...help), make('pre', new Text(text)), button);
+    return make('div', {'data-name': name}, make('dt', name), value);
+}
+
+/**
+ * A row with nothing to copy.
+ * @param {string} name
+ * @param {string} warning
+ * @param {Child[]} advice
+ */
+const adviceRow = (name, warning, advice) =>
+    make('div', {'data-name': name}, make('dt', name), make('dd', make('p.caution', warning), make('p', ...advice)));
+
+$('result').onclick = $('uses').onclick = ({target}) => {
+    if (!(target instanceof HTMLButtonElement && target.previousSibling)) return;
+    copied = target.previousSibling.textContent ?? '';
+    copy(target, copied);
+    /* A subscription with a share name of its own replaces no other. */
+    if (offered && !copied.startsWith('$share/node-')) copiedBefore.push(offered);
+    refresh();
+};
