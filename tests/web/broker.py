@@ -47,18 +47,21 @@ def accepts_origin(port: int, origin: str, certificate: str | None = None) -> bo
     return False
 
 
+def check_other_sites_are_refused(port, own, certificate=None):
+    accepted = [origin for origin in (own, 'https://other.example', own + '.other.example', 'null') if accepts_origin(port, origin, certificate)]
+    assert accepted == [own], accepted
+
+
 class Broker:
     """`options` stand before the lines of the plugin, `plugin_options` after them; `text` replaces it all. {folder} is the broker's own folder."""
 
-    def __init__(self, options=ANONYMOUS + WEBSOCKETS, plugin_options=CONTROL, listeners=LISTENERS, files=(), text=None, stops_clocks=False):
+    def __init__(self, options=ANONYMOUS + WEBSOCKETS, plugin_options=CONTROL, listeners=LISTENERS, files=(), text=None):
         self.folder = tempfile.mkdtemp(prefix='subfilter-page-')
         self.text = text or options + listeners + REST + plugin_options
         for name, text in files:
             with open(os.path.join(self.folder, name), 'w', encoding='utf-8') as file:
                 file.write(text)
-        self.clocks = StoppedClocks(Path(self.folder), has_fixed_date=stops_clocks)
-        if not stops_clocks:
-            self.clocks.start()
+        self.clocks = StoppedClocks(Path(self.folder))
         self.log = []
         self.login = []  # arguments of the clients
         self.reserved = [reserve_port() for _ in range(3)]

@@ -144,7 +144,6 @@ class House:
             + 'global_plugin {plugin}\nplugin_opt_config_file {folder}/config.json\n'
             + bridge,
             files=[('config.json', config), *files],
-            stops_clocks=True,
         )
         to_close.append(self.broker.close)
         self.devices = Connection(self.broker, 'devices')

@@ -42,7 +42,7 @@ def says(selector: str, text: str) -> None:
 
 
 def prepare() -> None:
-    browser.send('POST', '/url', {'url': 'about:blank'})  # the last page would try to reconnect
+    browser.leave()  # the last page would try to reconnect
     browser.errors()
     browser.look(1280, 800)
     browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=0, y=0)  # a list under the pointer stands still
@@ -65,14 +65,8 @@ def await_counts() -> None:
 def click_row(selector: str, text: str) -> None:
     """Point first, as a user does: until then, each new message moves the texts down by a row."""
     row = f'[...document.querySelectorAll("{selector} button")].find(row => row.textContent.includes({text!r}))'
-    box = browser.run(
-        'arguments[0].scrollIntoView({block: "nearest"}); return arguments[0].getBoundingClientRect()',
-        browser.wait(row),
-    )
-    browser.command(
-        'Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + box['width'] / 2, y=box['y'] + box['height'] / 2
-    )
-    browser.send('POST', f'/element/{list(browser.wait(row).values())[0]}/click')
+    browser.point_at(row)
+    browser.click_on(row)
 
 
 def has_value(selector: str, value: str) -> None:
@@ -90,6 +84,7 @@ def pasted() -> str:
 
 def copy(name: str) -> str:
     """Click a button Copy, and return what can then be pasted."""
+    choose_target(name)
     browser.click(f'[data-name="{name}"] button')
     says(f'[data-name="{name}"] button', 'Copied')
     return pasted()
@@ -105,13 +100,21 @@ def finish() -> None:
     check_errors(but='network')
 
 
+def choose_target(name: str) -> None:
+    """Show the tab that has this snippet, even if the snippets are closed."""
+    if name != 'Subscription':
+        tab = 'Home Assistant' if name == 'Default filter' or name[0].isdigit() else name
+        browser.wait(f"""(tab => (tab?.click(), tab))(document.querySelector('#targets [name="{tab}"]'))""")
+
+
 def snippet(name: str) -> str:
+    choose_target(name)
     return browser.wait(f'document.querySelector(`[data-name="{name}"] pre`)?.textContent')
 
 
-def open_snippets() -> None:
-    browser.wait('!document.querySelector("#uses-details").hidden')
+def open_snippets(target: str = 'mosquitto_sub') -> None:
     browser.click('#uses-details summary')
+    choose_target(target)
 
 
 def close_snippets() -> None:

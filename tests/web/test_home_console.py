@@ -22,6 +22,7 @@ from page import (
     await_counts,
     browser,
     check_accessibility,
+    choose_target,
     click_row,
     close_snippets,
     copy,
@@ -85,6 +86,7 @@ def report(broker, messages):
 
 def warns():
     """Whether the default filter has the warning, once."""
+    choose_target('Home Assistant')
     row = browser.run('return document.querySelector(\'[data-name="Default filter"]\').textContent')
     assert row.count('leak or smoke') <= 1, row
     return 'This filter can hold back a leak or smoke alarm' in row
@@ -116,7 +118,7 @@ def test_throttle_keeps_switches_and_buttons_quick():
     assert browser.text('#delays') == ''
     report(broker, [(CLIMATE, {'temperature': 20 + i, 'linkquality': 80 + i}) for i in range(2)])
     let_changes_wait('.linkquality, .temperature')
-    open_snippets()
+    open_snippets('Home Assistant')
     says('#uses', 'If a device confirms its switch on another topic')
     house = House(config_file(copy('Default filter')), ZIGBEE)
     use_zigbee_devices(house)
@@ -145,7 +147,7 @@ def test_mean_hides_no_leak():
     report(broker, [('zigbee2mqtt/siren', {'alarm': i, 'gas': 5 + i, 'mode': f'm{i}'}) for i in range(2)])
     choose('plug', 'power', 'mean')
     await_filter('every:1m&mean:.power&only:.power')
-    open_snippets()
+    open_snippets('Home Assistant')
     check_short_leak(copy('Default filter'))
     close_snippets()
     says('#unnamed', 'Each change of .last_seen, .linkquality, .voltage arrives at once.')
@@ -153,7 +155,7 @@ def test_mean_hides_no_leak():
     choose('plug', 'voltage', 'waits')
     await_filter('every:1m&mean:.power&only:.power,.voltage')
     let_changes_wait('.last_seen, .linkquality')
-    open_snippets()
+    open_snippets('Home Assistant')
     house = check_short_leak(copy('Default filter'))
     for i, (power, seconds) in enumerate([(0, 1000), (2000, 6), (0, 54)]):
         house.report(PLUG, plug(i, power))
@@ -174,7 +176,7 @@ def test_throttle_without_a_warning_hides_no_leak():
     harmless = ['', '&changed', '&partial', '&per:.id', '&unless:.action']
     hiding = ['&get:.power', '&changed:.battery', '&.battery>95', '&sql:.power > 1']
     others = ['every:1m&mean:.power', 'every:1m&unless:changed:.water_leak', 'spike:.power:5&every:1m', '.battery<20']
-    open_snippets()
+    open_snippets('Home Assistant')
     for filter in *others, *('every:1m&only:.power' + ending for ending in hiding):
         offer('zigbee2mqtt/+', filter)
         assert warns(), filter
@@ -189,7 +191,7 @@ def open_retained(messages):
     broker = start()
     Client(broker).publish(messages, retain=True)
     open_page(broker.address)
-    open_snippets()
+    open_snippets('Home Assistant')
     return broker
 
 
@@ -251,14 +253,14 @@ def test_alarm_reaches_an_automation(topic, filter, device):
     broker = open_devices()
     try_filter(topic, filter)
     await_filter(filter)
-    open_snippets()
+    open_snippets('Home Assistant')
     says('#uses', 'Alarms that come while Home Assistant is down are lost')
     assert not texts('[data-name="Default filter"]')
     says('[data-name="1. Bridge"] a', 'configuration for alarms')
     bridge = copy('1. Bridge')
     assert f'address 127.0.0.1:{broker.port}\n' in bridge
     browser.send('POST', '/refresh')  # the parts of two visits fit together
-    open_snippets()
+    open_snippets('Home Assistant')
     entry, automation = copy('2. Its default filter'), copy('3. Automation')
     house = House(config_file(entry), ZIGBEE, bridge.replace(f':{broker.port}', ':{port}'), automation)
     use_zigbee_devices(house)
@@ -279,7 +281,7 @@ def test_alarm_has_the_texts_of_the_manual():
     open_page(broker.address)
     try_filter('zigbee2mqtt/+', 'silent:2h')
     await_filter('silent:2h')
-    open_snippets()
+    open_snippets('Home Assistant')
     name = json.loads(snippet('2. Its default filter'))['name']
     for part, example in (
         ('1. Bridge', 'ha-bridge'),
@@ -292,7 +294,7 @@ def test_alarm_has_the_texts_of_the_manual():
 
 def test_bridge_names_its_obstacles():
     open_page(start().address)
-    open_snippets()
+    open_snippets('Home Assistant')
     for i, topic in enumerate(('a/"b c"', 'a/b?', 'a/b ', 'a/{{b}}', '$alarm/#')):
         try_filter(topic, f'becomes&.n={i}')
         await_filter(f'becomes&.n={i}')

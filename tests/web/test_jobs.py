@@ -14,6 +14,7 @@ from page import (
     await_counts,
     browser,
     check_accessibility,
+    choose_target,
     click_row,
     copy,
     has_value,
@@ -97,7 +98,7 @@ class Mouse:
         browser.click(selector)
 
     def type(self, selector: str, text: str) -> None:
-        browser.type(selector, text)
+        browser.type_keys(selector, text)
 
     def topic(self, text: str) -> None:
         self.row('#messages', text)
@@ -329,15 +330,16 @@ def check_steps(broker: Broker, subscription: str, steps: list[Step]) -> None:
 
 def test_ten_jobs_in_one_visit() -> None:
     open_house()
-    broker = start(stops_clocks=True)
+    broker = start()
     for job, expected in JOBS.items():
         user = Keyboard() if job in (washer_finished, plug_quiet) else Mouse()  # each menu once by keyboard
         steps = job(user)
         subscription = user.copy()
         assert subscription == expected, subscription
         check_steps(broker, subscription, steps)
-    open_snippets()
+    open_snippets('Home Assistant')
     says('[data-name="1. Bridge"]', 'topic zigbee2mqtt/freezer in 1')
+    choose_target('Node-RED')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
     assert (
         snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer'
@@ -462,7 +464,7 @@ def test_alarm_and_watchdog_for_each_radio_sensor() -> None:
     if IS_LONG:
         setups.append((things_network, 3, 'store-0/', 'v3/farm@ttn/devices/+/up', ''))
     open_house([message for uplink, n, *_ in setups for turn in range(n) for message in reports(uplink, turn, 3, 3, 3)])
-    broker = start(stops_clocks=True)
+    broker = start()
     for uplink, _, row, scope, per in setups:
         check_alarm_and_watchdog(broker, uplink, row, scope, per)
 
@@ -479,7 +481,7 @@ def thermometer(sensor: int, temperature: float, _turn: int) -> Message:
 
 def test_alarms_for_probes_of_one_type_and_for_inputs() -> None:
     open_house(2 * (reports(probe, 0, 18, 18, 18) + reports(thermometer, 0, 18, 18, 18)))
-    broker, user = start(stops_clocks=True), Mouse()
+    broker, user = start(), Mouse()
     user.topic('probes')
     user.click('#topic-menu')
     user.choose('quiet')

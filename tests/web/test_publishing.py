@@ -60,6 +60,21 @@ def test_qos_and_retain_flag():
     publish(0, 'the broker does not say whether it has accepted it')
 
 
+@pytest.mark.parametrize('is_upgraded', [True, False])
+def test_received_qos_is_not_taken_for_the_published_one(is_upgraded):
+    broker = start(ANONYMOUS + WEBSOCKETS + f'upgrade_outgoing_qos {json.dumps(is_upgraded)}\n')
+    open_page(broker.address + '#topic=t&filter=$qos=0')
+    await_counts()
+    Client(broker).publish([('t', 'with QoS 0')])
+    says('#facts', f'received with QoS {2 if is_upgraded else 0}')
+    says('#delivered', 'Of 1 message')
+    for part in '#caveats', '#reason':
+        assert ('may not be the published QoS' in browser.text(part)) == is_upgraded
+    try_filter('t', '$qos>=0')
+    says('#reason', '$qos>=0')
+    assert 'published QoS' not in browser.text('#app')
+
+
 def test_what_the_broker_lacks_is_not_sent():
     open_page(start(ANONYMOUS + 'retain_available false\n' + WEBSOCKETS + 'max_qos 0\n').address)
     open_editor()
@@ -72,7 +87,7 @@ def test_what_the_broker_lacks_is_not_sent():
 
 @pytest.mark.parametrize('payload', [b'{"battery":5}', b'\xff\x00'], ids=['text', 'binary'])
 def test_retiring_a_device(payload):
-    broker = start(stops_clocks=True)
+    broker = start()
     devices, watchdog = Client(broker), Client(broker)
     watchdog.subscribe('home/%2B?silent:1m')
     devices.ping(mqtt.publication('home/sold', payload, (), True, 0, 1))
@@ -161,7 +176,7 @@ def test_older_plugin_gets_no_correlation_data():
 def test_line_for_telegraf():
     broker = start()
     open_page(broker.address)
-    open_snippets()
+    open_snippets('Python')
     says('#uses-details', 'a callback for a subscription with a filter gets nothing: use the global message handler')
     for topic, filter, wanted in (
         ('a/+', '.v>1', '$share/?.v>1/a/+'),

@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A browser for tests: Chromium without a window, driven over WebDriver."""
 import base64
+import http.client
 import json
 import os
 import shutil
 import subprocess
-import tempfile
-import urllib.error
-import urllib.request
+import time
 
 from brokers import reserve_port
 
@@ -22,6 +21,37 @@ ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disabl
 ARGUMENTS += ['--kiosk', '--disable-site-isolation-trials',
               '--disable-features=BackForwardCache,SpareRendererForSitePerProcess,RenderDocument,'
               'WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,WebUIReloadButton']
+# Chromium without its user interface needs much less time still. Not every system has a package of it.
+SHELL = '/usr/lib/chromium/chromium-headless-shell'
+SHELL_ARGUMENTS = ['--single-process', '--no-zygote', '--no-sandbox', '--font-render-hinting=slight']
+
+# ChromeDriver's own clicks and typing send large scripts each time. These make the same checks.
+CLICKABLE_POINT = '''(element => {
+    const point = () => {
+        const box = element.getClientRects()[0] ?? new DOMRect(), x = box.x + box.width / 2, y = box.y + box.height / 2;
+        return element.contains(document.elementFromPoint(x, y)) && {x, y};
+    };
+    return element && (point() || (element.scrollIntoView({block: 'center'}), point()));
+})'''
+# The page can move between aiming and clicking. Such a click must reach no other element, and leaves `hasMissed` true.
+AIM = '''(element => {
+    const point = %s(element), aiming = new AbortController();
+    if (!point) return false;
+    window.endAim = () => aiming.abort();
+    window.hasMissed = true;
+    for (const type of ['pointerdown', 'mousedown', 'click'])
+        addEventListener(type, event => {
+            if (!element.contains(event.target)) event.preventDefault(), event.stopPropagation();
+            else if (type == 'click') hasMissed = false, endAim();
+        }, {capture: true, signal: aiming.signal});
+    return point;
+})''' % CLICKABLE_POINT
+FOCUS_AND_CLEAR = '''(field => {
+    field?.focus();
+    if (field != document.activeElement || field.readOnly) return false;
+    field.value = '';
+    return true;
+})'''
 
 ESCAPE = '\ue00c'
 TAB, ENTER, END, HOME, LEFT, UP, RIGHT, DOWN = list('\ue004\ue007\ue010\ue011\ue012\ue013\ue014\ue015')
@@ -29,16 +59,20 @@ TAB, ENTER, END, HOME, LEFT, UP, RIGHT, DOWN = list('\ue004\ue007\ue010\ue011\ue
 
 class Browser:
     def __init__(self):
-        self.profile = tempfile.TemporaryDirectory(prefix='subfilter-browser-')
         port, lock = reserve_port()
         with lock:
             self.driver = subprocess.Popen(['chromedriver', f'--port={port}'], stdout=subprocess.PIPE, text=True)
             assert any('started successfully' in line for line in self.driver.stdout), 'chromedriver does not start'
-        self.url = f'http://127.0.0.1:{port}'
+        self.connection = http.client.HTTPConnection('127.0.0.1', port, timeout=4 * DEADLINE_S)
+        self.url = ''
+        self.is_blank = True
         # Chromium's sandbox does not start as root.
-        arguments = ARGUMENTS + ['--user-data-dir=' + self.profile.name] + ['--no-sandbox'] * (os.geteuid() == 0)
-        options = {'binary': shutil.which('chromium'), 'args': arguments}
+        arguments = ARGUMENTS + ['--no-sandbox'] * (os.geteuid() == 0)
+        name, options = 'chrome', {'binary': shutil.which('chromium'), 'args': arguments}
+        if os.path.exists(SHELL):
+            name, options = 'chrome-headless-shell', {'binary': SHELL, 'args': ARGUMENTS + SHELL_ARGUMENTS}
         session = self.send('POST', '/session', {'capabilities': {'alwaysMatch': {
+            'browserName': name,
             'acceptInsecureCerts': True,  # the self-signed one of a test's own broker
             'goog:chromeOptions': options, 'goog:loggingPrefs': {'browser': 'ALL'},
             'timeouts': {'script': DEADLINE_S * 1000}}}})
@@ -49,19 +83,25 @@ class Browser:
         self.driver.terminate()
         self.driver.wait()
         self.driver.stdout.close()
-        self.profile.cleanup()
+        self.connection.close()
 
     def send(self, method, path, body=None):
         data = None if method != 'POST' else json.dumps(body or {}).encode()
-        request = urllib.request.Request(self.url + path, data, {'Content-Type': 'application/json'}, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=2 * DEADLINE_S) as answer:
-                return json.load(answer)['value']
-        except urllib.error.HTTPError as error:
-            raise AssertionError(json.load(error)['value']['message'].split('\n')[0]) from None
+        self.connection.request(method, self.url + path, data, {'Content-Type': 'application/json'})
+        answer = self.connection.getresponse()
+        value = json.load(answer)['value']
+        if answer.status != 200:
+            raise AssertionError(value['message'].split('\n')[0])
+        return value
+
+    def leave(self):
+        if not self.is_blank:
+            self.send('POST', '/url', {'url': 'about:blank'})
+        self.is_blank = True
 
     def open(self, address):
-        self.send('POST', '/url', {'url': 'about:blank'})  # a new fragment alone would not load the page again
+        self.leave()  # a new fragment alone would not load the page again
+        self.is_blank = False
         self.send('POST', '/url', {'url': address})
 
     def run(self, script, *arguments):
@@ -69,9 +109,9 @@ class Browser:
         return self.send('POST', '/execute/sync', {'script': script, 'args': arguments})
 
     def wait(self, condition):
-        """Wait until a JavaScript expression is true, and return its value. It is looked at in each frame, because values of
-        fields, sizes and scroll positions change without an event."""
-        script = '''const done = arguments[0], look = () => { const value = (%s); value ? done(value) : requestAnimationFrame(look); };
+        """Wait until a JavaScript expression is true, and return its value. It is polled, because values of
+        fields, sizes and scroll positions change without an event. Polling in each frame would make the browser draw."""
+        script = '''const done = arguments[0], look = () => { const value = (%s); value ? done(value) : setTimeout(look, 30); };
             look();'''
         try:
             return self.send('POST', '/execute/async', {'script': script % condition, 'args': []})
@@ -82,13 +122,33 @@ class Browser:
         """The first element that matches, as soon as the page has one."""
         return list(self.wait(f'document.querySelector({json.dumps(selector)})').values())[0]
 
+    def point_at(self, element):
+        """Move the mouse to the value of a JavaScript expression, as soon as it is visible and not covered."""
+        self.command('Input.dispatchMouseEvent', type='mouseMoved', **self.wait(f'{CLICKABLE_POINT}({element})'))
+
+    def click_on(self, element):
+        deadline = time.monotonic() + DEADLINE_S
+        while time.monotonic() < deadline:
+            point = self.wait(f'{AIM}({element})')
+            self.command('Input.dispatchMouseEvent', type='mouseMoved', **point)
+            for kind in ('mousePressed', 'mouseReleased'):
+                self.command('Input.dispatchMouseEvent', type=kind, button='left', clickCount=1, **point)
+            if not self.run('window.endAim?.(); return window.hasMissed'):
+                return
+        raise AssertionError(f'{element} takes no click')
+
     def click(self, selector):
-        self.send('POST', f'/element/{self.find(selector)}/click')
+        self.click_on(f'document.querySelector({json.dumps(selector)})')
 
     def type(self, selector, text):
-        """Type a text in place of the one that is there."""
-        self.send('POST', f'/element/{self.find(selector)}/clear')
-        self.send('POST', f'/element/{self.find(selector)}/value', {'text': text})
+        """Type a text in place of the one that is there. It comes at once, because the page would be drawn after each key."""
+        self.wait(f'{FOCUS_AND_CLEAR}(document.querySelector({json.dumps(selector)}))')
+        self.command('Input.insertText', text=text)
+
+    def type_keys(self, selector, text):
+        """The same, key by key."""
+        self.type(selector, '')
+        self.press(text)
 
     def press(self, keys):
         """Press keys, wherever the focus is."""

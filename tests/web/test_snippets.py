@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The tabs of "Use this subscription". Their snippets run in the real programs, on a broker that restarts."""
+
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+import tomllib
+from pathlib import Path
+
+import manual
+import pytest
+from broker import ANONYMOUS, CONTROL, LISTENERS, WEBSOCKETS, Client
+from cases import to_close
+from page import (
+    browser,
+    check_accessibility,
+    choose_target,
+    open_page,
+    open_snippets,
+    says,
+    snippet,
+    start,
+    texts,
+    try_filter,
+)
+from programs import INTERPRETERS, PROGRAMS, works
+from webdriver import END, HOME, LEFT, RIGHT, TAB
+
+pytestmark = pytest.mark.usefixtures('console')
+
+API = '$CONTROL/subscription-filter/v1'
+INSTALLED = [(name, interpreter) for name, interpreter, library in INTERPRETERS if works([*interpreter, library])]
+CODE = ['mosquitto_sub', 'Python', 'MQTT.js']
+PATIENCE_S = 120  # only a failure waits this long
+
+
+def offer(topic, filter):
+    try_filter(topic, filter)
+    browser.wait(f'offered?.topic == {topic!r} && offered.filter == {filter!r}')
+
+
+class Program:
+    def __init__(self, command):
+        self.process = subprocess.Popen(
+            ['timeout', str(PATIENCE_S), *command],
+            env=PROGRAMS | {'MQTT_PASSWORD': 'wrong'},
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
+        )
+        to_close.append(self.kill)
+
+    def signal(self, number):
+        os.killpg(self.process.pid, number)
+
+    def kill(self):
+        if self.process.returncode is None:
+            self.signal(signal.SIGKILL)
+            self.process.communicate()
+
+    def prints(self, pattern):
+        assert any(re.search(pattern, line) for line in self.process.stdout), self.process.args
+
+
+@contextlib.contextmanager
+def paused(programs):
+    for program in programs:
+        program.signal(signal.SIGSTOP)
+    yield
+    for program in programs:
+        program.signal(signal.SIGCONT)
+
+
+def await_filters(broker, number):
+    client = Client(broker)
+    client.subscribe(API + '/response')
+    deadline = time.monotonic() + PATIENCE_S
+    while time.monotonic() < deadline:
+        client.publish([(API, '{"commands":[{"command":"listFilters"}]}')])
+        if any(json.loads(text)['responses'][0]['data']['totalCount'] == number for _, text in client.received()):
+            return
+        time.sleep(0.05)  # another client's SUBSCRIBE causes no event
+    pytest.fail('not all programs have subscribed')
+
+
+@pytest.mark.parametrize(
+    'group, filter',
+    [('', 'becomes&.leak=true'), ('', 'silent:1s'), ('$share/workers/', '.leak=true')],
+    ids=['alarm', 'watchdog', 'worker'],
+)
+def test_restarts_lose_nothing(group, filter):
+    def publish(device):
+        client = Client(broker)
+        client.publish([(f'{i}/{device}', '{"leak":true}') for i in range(len(commands))], qos=1)
+        client.wait(2)
+
+    plugin = 'persistence_location {folder}/\nglobal_plugin {plugin}\nplugin_opt_state_file {folder}/state\n'
+    broker = start(
+        text=ANONYMOUS + WEBSOCKETS + LISTENERS + manual.example('recommended-configuration') + plugin + CONTROL
+    )
+    open_page(broker.address)
+    commands = []
+    for i, (name, interpreter) in enumerate(INSTALLED):
+        offer(f'{group}{i}/+', filter)
+        commands.append([*interpreter, snippet(name)])
+    browser.leave()
+    programs = [Program(command) for command in commands]
+    await_filters(broker, len(programs))
+
+    with paused(programs):
+        broker.stop()
+        broker.start()
+        publish('cellar')
+    for program in programs:
+        program.prints('/cellar {"leak":true}')
+        program.kill()
+
+    publish('bath')
+    programs = [Program(command) for command in commands]
+    for program in programs:
+        program.prints('/bath {"leak":true}')
+
+    # The sessions are still there, but only a new SUBSCRIBE brings their filters back.
+    with paused(programs):
+        broker.stop()
+        Path(broker.folder, 'state').unlink()
+        broker.start()
+    await_filters(broker, len(programs))
+
+
+@pytest.mark.parametrize(
+    'setting, complaint',
+    [
+        ('plugin_opt_delivery_options stateless', 'The filter was refused|requests were denied'),
+        ('password_file {folder}/nobody', '(login was refused|Connection (refused|error)): Not authorized'),
+    ],
+    ids=['filter', 'login'],
+)
+def test_refusal_is_printed(setting, complaint):
+    broker = start(files=[('nobody', '')])
+    open_page(broker.address + '#topic=t&filter=changed')
+    open_snippets()
+    browser.type('#snippet-user', 'stranger')
+    says('#uses', 'MQTT_PASSWORD')
+    commands = [[*interpreter, snippet(name)] for name, interpreter in INSTALLED]
+    browser.leave()
+    broker.stop()
+    broker.text = broker.text.replace(ANONYMOUS, '' if 'password' in setting else ANONYMOUS) + setting + '\n'
+    broker.start()
+    for command in commands:
+        Program(command).prints(complaint)
+
+
+def test_each_session_has_its_own_name():
+    open_page(start().address)
+    open_snippets()
+    names = []
+    for topic, filter, who in (
+        ('t', 'becomes&.v>1', 'copy'),
+        ('t', 'becomes&.v>2', 'copy'),
+        ('$share/g/t', '.v>1', 'worker'),
+    ):
+        offer(topic, filter)
+        for target in *CODE, 'Telegraf':
+            text = snippet(target)
+            names.append(re.search(rf'Each {who} needs its own fixed name in place of ([\w-]+)', text)[1])
+            assert text.count(names[-1]) == 2
+        assert tomllib.loads(text).items() > {'qos': 1, 'persistent_session': True, 'client_id': names[-1]}.items()
+        choose_target('Node-RED')
+        says('#uses', 'give the node QoS 1 and its own broker node')
+    says('#uses', 'Each worker needs its own Client ID')
+    assert len(set(names)) == len(names)
+    offer('t', '.v>1')
+    assert ' -c ' not in snippet('mosquitto_sub'), 'a plain filter leaves no session behind'
+
+
+def test_says_what_a_target_cannot_do():
+    open_page(start().address)
+    open_snippets()
+    for target, topic, filter, text in (
+        ('Python', '$share/g/t', '', 'A restart of the broker ends this group'),
+        ('Python', '$share/g/t', 'silent:1h', 'A crash can lose the alarms of a share group'),
+        ('Home Assistant', '$share/g/t', '.v>1', 'cannot have a default filter'),
+        ('Home Assistant', 't', '', 'nothing to set up'),
+        ('Node-RED', 'what?', '.v>1', 'would not recognize these topics'),
+        ('Telegraf', 'what?', '.v>1', 'would not recognize these topics'),
+    ):
+        offer(topic, filter)
+        choose_target(target)
+        says('#uses', text)
+
+
+def test_one_target_at_a_time():
+    address = start().address + '#topic=orders&filter=.amount>100'
+    browser.command('Storage.clearDataForOrigin', origin=address.split('/#')[0], storageTypes='local_storage')
+    open_page(address)
+    assert texts('#targets [aria-selected=true]') == ['mosquitto_sub']
+    open_snippets()
+    owners = {
+        'User name, if': CODE,
+        'global message handler': ['Python', 'MQTT.js'],
+        'Home Assistant': ['Home Assistant'],
+        "Home Assistant's user name": ['Home Assistant'],
+        'smoke': ['Home Assistant'],
+        'mqtt in': ['Node-RED'],
+        'mqtt_consumer': ['Telegraf'],
+    }
+    for keys, target in (
+        (TAB * 2, 'mosquitto_sub'),
+        (LEFT, 'Home Assistant'),
+        (RIGHT * 2, 'Python'),
+        (END + LEFT, 'Telegraf'),
+        (LEFT, 'Node-RED'),
+        (HOME + RIGHT * 2, 'MQTT.js'),
+    ):
+        browser.press(keys)
+        assert texts('#targets :focus[aria-selected=true]') == [target]
+        shown = browser.text('#target')
+        assert [text for text in owners if text in shown] == [text for text in owners if target in owners[text]]
+    browser.press(TAB)
+    browser.find('#snippet-user:focus')
+    choose_target('Home Assistant')
+    check_accessibility()
+    open_page(address)
+    assert texts('#targets [aria-selected=true]') == ['Home Assistant']
