@@ -3,6 +3,7 @@
  * The command rules: whether the rules in a config_file of the plugin allow a client to read or write a message, and
  * which rule decides; or which filter its "subscriptions" give to a client. Without a topic it only checks the file, with its
  * settings, as the broker does. */
+#define _GNU_SOURCE /* memmem */
 #include "cli/cli.h"
 #include "common/config/rule_lint.h"
 #include "common/config/settings.h"
@@ -100,6 +101,13 @@ static enum cli_exit explain_allowed(struct rules *rules, struct sf_message *mes
     return result;
 }
 
+/* A note on a message may propose a filter for a subscription, which a rule would refuse. Print only its reasons. */
+static void print_reasons(void *user, const char *text, size_t bytes) {
+    static const char proposal[] = "; write sql:";
+    const char *end = memmem(text, bytes, proposal, strlen(proposal));
+    print_note(user, text, end ? (size_t)(end - text) : bytes);
+}
+
 static enum cli_exit decide(struct rules *rules, const struct given_message *given,
                             const struct cli *cli) {
     struct sf_message *message = given->content;
@@ -115,7 +123,7 @@ static enum cli_exit decide(struct rules *rules, const struct given_message *giv
     if (repeated) {
         printf("%s: the message has %s several times\n", denial->name, repeated);
     }
-    write_missing(filter, message, &given->input, print_note, NULL);
+    write_missing(filter, message, &given->input, print_reasons, NULL);
     return result == CLI_OK ? CLI_NO : result;
 }
 

@@ -6,7 +6,7 @@
 #include "filter/parse/canonical.h"
 
 enum {
-    MAX_EVALUATIONS = 64, /* for one message; each compiles a part of the filter */
+    MAX_EVALUATIONS = 32, /* for one message; each compiles a part of the filter */
     MAX_DIVISIONS = 2,    /* in one operand; each doubles the length of the advice */
 };
 
@@ -46,12 +46,16 @@ static bool is_fraction(struct search *search, const struct sf_node *operand) {
     struct sf_node *is_small = combine(advice, combine(advice, scaled, "*", scaled), "<", &one);
     struct sf_node *is_rejected =
         sf_advice_operator(advice, "IS", combine(advice, operand, "MOD", &one));
-    return !advice->why.failed && has_truth(search, is_rejected, SF_TRUE) &&
-           has_truth(search, is_small, SF_TRUE);
+    struct sf_node *test = combine(advice, is_rejected, "AND", is_small);
+    if (sf_node_find_elements(operand) != NULL) {
+        test = sf_advice_operator(advice, "ANY", test);
+    }
+    return !advice->why.failed && has_truth(search, test, SF_TRUE);
 }
 
 static void add_floor(struct sf_advice *advice, struct sf_node *name) {
     struct sf_buffer call = {.arena = advice->why.arena};
+    sf_advice_add_reason(advice, "FLOOR rounds a field down");
     sf_buffer_add_string(&call, "FLOOR(");
     sf_canonical_write_field(&call, &name->field);
     sf_buffer_add_char(&call, ')');
@@ -63,7 +67,7 @@ static void add_floor(struct sf_advice *advice, struct sf_node *name) {
 /* Make an operand an integer. FLOOR takes only a name, so x / n becomes (x - x MOD n) / n. False: there is no way. */
 static bool round_down(struct sf_advice *advice, struct sf_node *node, unsigned n_divisions) {
     if (node->type == SF_NODE_FIELD) {
-        if (sf_node_kind(node) == SF_KIND_NAME) {
+        if (sf_node_kind(node) == SF_KIND_NAME && !sf_node_has_elements(node)) {
             add_floor(advice, node);
         }
         return sf_text_starts_with(node->field.name, "FLOOR(");
@@ -97,8 +101,7 @@ static bool mend_remainder(struct search *search, struct sf_node *node) {
     if (!has_odd_divisor && !is_fraction(search, node->first)) {
         return false;
     }
-    sf_advice_add_reason(search->advice,
-                         "MOD needs integers, and has got a fraction; FLOOR rounds a field down");
+    sf_advice_add_reason(search->advice, "MOD needs integers, and has got a fraction");
     if (has_odd_divisor || !round_down(search->advice, node->first, 0)) {
         search->advice->is_incomplete = true;
     }
@@ -113,18 +116,19 @@ static bool has_remainder(const struct sf_node *node) {
     return found;
 }
 
-/* Only a condition that is unknown can lack the result of MOD. */
-static void mend(struct search *search, struct sf_node *node) {
+/* Only a condition that is unknown can lack the result of MOD. Those inside ANY cannot be evaluated alone. */
+static void mend(struct search *search, struct sf_node *node, bool is_in_any) {
+    const bool has_own_truth = !is_in_any && sf_node_kind(node) == SF_KIND_CONDITION;
     if (search->n_evaluations >= MAX_EVALUATIONS || !has_remainder(node) ||
-        (sf_node_kind(node) == SF_KIND_CONDITION && !has_truth(search, node, SF_UNKNOWN)) ||
+        (has_own_truth && !has_truth(search, node, SF_UNKNOWN)) ||
         (is_operation(node, "MOD") && mend_remainder(search, node))) {
         return;
     }
     for (struct sf_node *child = node->first; child != NULL; child = child->next) {
-        mend(search, child);
+        mend(search, child, is_in_any || node->type == SF_NODE_ANY);
     }
 }
 
 void sf_advice_mend_fractions(struct sf_advice *advice, struct sf_node *root) {
-    mend(&(struct search){advice}, root);
+    mend(&(struct search){advice}, root, false);
 }

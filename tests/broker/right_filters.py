@@ -14,6 +14,8 @@ from notes_site import Site, grep, tool
 
 MISTAKES = {
     '$retain=false',
+    '.id=1,2',
+    '.old!=.new',
     '.a[*].x=1&.a[*].y=2',
     'TAGS=PAID&sql:amount > 100',
     "region = 'EU'",

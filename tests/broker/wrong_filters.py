@@ -82,6 +82,12 @@ def test_no_proposal_without_a_sure_meaning(play):
         assert 'write' not in find('.*(?:comma|fraction).*', play(mistake, having('t', 1.5))[1]), mistake
 
 
+def test_fractions_that_floor_cannot_take(play):
+    message = {'d': [{'v': 1}, {'v': 1.5}], 'at': '2026-01-01T00:00:00.5Z'}
+    for mistake in 'sql:ANY(.d[*].v MOD 2 = 0)', 'sql:EPOCH(.at) MOD 60 = 0':
+        assert play(mistake, [message] * 25)[1] == ['MOD needs integers, and has got a fraction'], mistake
+
+
 def test_a_list_after_null(play):
     for first in {'z': None}, BEAT:
         for form, wanted in ("sql:{} <> 'a' OR .z IS NULL", ['b']), ("sql:{} = 'a' OR .z IS NULL", ['a']):
@@ -161,6 +167,12 @@ def test_warnings_beside_other_notes():
         (True, True),
     ]
     assert find(NAME, lines) == '$username'
+
+
+def test_a_fraction_in_a_rule():
+    file = json.dumps({'rules': rule('.t MOD 2 = 0')})
+    said = tool('rules', '/dev/stdin', '--topic', 't', '--payload', '{"t":2.5}', text=file).stderr
+    assert 'FLOOR' in said and 'sql:' not in said
 
 
 def test_rules_that_are_constant_on_purpose():
