@@ -154,16 +154,16 @@ static void test_oom_compile(void) {
 static void test_oom_compile_of_times(void) {
     char list[512] = "0";
     char text[1024];
-    open_fixture();
     while (strlen(list) < 200) {
+        open_fixture();
         strcat(list, ",0");
         snprintf(text, sizeof text, "sql:a IN (%s) OR .t%0200d > '2026-01-01T00:00:00.%0200dZ'",
                  list, 0, 0);
         for (size_t n = 0; compile_with_failure(text, n); n++) {
             REQUIRE(n < MAX_FAILURES, "%s", text);
         }
+        close_fixture(text);
     }
-    close_fixture("times");
 }
 
 /* Tables must survive a failure at any time. */
