@@ -6,18 +6,23 @@
 #include "filter/parse/canonical.h"
 
 enum {
-    MAX_EVALUATIONS = 32, /* for one message; each compiles a part of the filter */
-    MAX_DIVISIONS = 2,    /* in one operand; each doubles the length of the advice */
+    MAX_PASSES =
+        8, /* the parts that are compiled for one message have at most this many times the filter's bytes */
+    MAX_DIVISIONS = 2, /* in one operand; each doubles the length of the advice */
 };
 
 struct search {
     struct sf_advice *advice;
-    unsigned n_evaluations;
+    size_t bytes_left;
 };
 
 static bool has_truth(struct search *search, struct sf_node *node, enum sf_truth truth) {
-    return ++search->n_evaluations <= MAX_EVALUATIONS &&
-           sf_notes_evaluate(search->advice->filter, search->advice->message, node) == truth;
+    if (node->bytes > search->bytes_left) {
+        search->bytes_left = 0;
+        return false;
+    }
+    search->bytes_left -= node->bytes;
+    return sf_notes_evaluate(search->advice->filter, search->advice->message, node) == truth;
 }
 
 static bool is_operation(const struct sf_node *node, const char *word) {
@@ -50,6 +55,7 @@ static bool is_fraction(struct search *search, const struct sf_node *operand) {
     if (sf_node_find_elements(operand) != NULL) {
         test = sf_advice_operator(advice, "ANY", test);
     }
+    test->bytes = 3 * operand->bytes;
     return !advice->why.failed && has_truth(search, test, SF_TRUE);
 }
 
@@ -119,7 +125,7 @@ static bool has_remainder(const struct sf_node *node) {
 /* Only a condition that is unknown can lack the result of MOD. Those inside ANY cannot be evaluated alone. */
 static void mend(struct search *search, struct sf_node *node, bool is_in_any) {
     const bool has_own_truth = !is_in_any && sf_node_kind(node) == SF_KIND_CONDITION;
-    if (search->n_evaluations >= MAX_EVALUATIONS || !has_remainder(node) ||
+    if (search->bytes_left == 0 || !has_remainder(node) ||
         (has_own_truth && !has_truth(search, node, SF_UNKNOWN)) ||
         (is_operation(node, "MOD") && mend_remainder(search, node))) {
         return;
@@ -130,5 +136,7 @@ static void mend(struct search *search, struct sf_node *node, bool is_in_any) {
 }
 
 void sf_advice_mend_fractions(struct sf_advice *advice, struct sf_node *root) {
-    mend(&(struct search){advice}, root, false);
+    size_t bytes = 0;
+    (void)sf_filter_text(advice->filter, &bytes);
+    mend(&(struct search){advice, MAX_PASSES * bytes}, root, false);
 }
