@@ -11,9 +11,9 @@
 
 enum { MINUTE_MS = 60 * 1000, LONG_ABSENCE_MS = 5 * MINUTE_MS };
 
-static bool may_warn(struct offline_jobs *jobs, int64_t now_ms) {
-    if (now_ms >= jobs->minute_ends_ms) {
-        jobs->minute_ends_ms = now_ms + MINUTE_MS;
+static bool may_warn(struct offline_jobs *jobs) {
+    if (jobs->now_ms >= jobs->minute_ends_ms) {
+        jobs->minute_ends_ms = jobs->now_ms + MINUTE_MS;
         jobs->n_in_minute = jobs->n_warnings;
     }
     return jobs->n_in_minute < OFFLINE_WARNINGS_PER_MINUTE;
@@ -44,9 +44,11 @@ void offline_jobs_count(struct offline_jobs *jobs, const struct subscription *me
     if (member->session->is_absence_logged) {
         return;
     }
-    const int64_t now_ms = clock_ms();
-    const int64_t absence_ms = now_ms - member->session->offline_since_ms;
-    if (absence_ms >= LONG_ABSENCE_MS && may_warn(jobs, now_ms)) {
+    if (jobs->now_ms == 0) {
+        jobs->now_ms = clock_ms();
+    }
+    const int64_t absence_ms = jobs->now_ms - member->session->offline_since_ms;
+    if (absence_ms >= LONG_ABSENCE_MS && may_warn(jobs)) {
         add_warning(jobs, member, absence_ms);
     }
 }
@@ -60,4 +62,5 @@ void offline_jobs_tick(struct offline_jobs *jobs) {
                     warning->client, warning->minutes, warning->group, warning->suggests_skip ? skip : "");
     }
     jobs->n_warnings = 0;
+    jobs->now_ms = 0;
 }

@@ -21,6 +21,7 @@ struct offline_warning {
 
 struct offline_jobs {
     uint64_t count; /* since the start or the last resetStats */
+    int64_t now_ms; /* the clock is read once between two TICKs; 0: not yet */
     int64_t minute_ends_ms;
     unsigned n_in_minute;
     unsigned n_warnings; /* that wait for the next TICK */
@@ -30,7 +31,7 @@ struct offline_jobs {
 /* An offline client gets a copy for this shared subscription. Can be called while the broker delivers a message. */
 void offline_jobs_count(struct offline_jobs *jobs, const struct subscription *member);
 
-/* Log the warnings. */
+/* Log the warnings. Call this at each TICK. */
 void offline_jobs_tick(struct offline_jobs *jobs);
 
 #endif
