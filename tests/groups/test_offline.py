@@ -65,7 +65,7 @@ def test_deferred_jobs_count(queue):
 def test_no_advice_to_skip_where_options_remember(queue):
     queue.worker('dead', UNFILTERED + '?changed').leave()
     queue.worker('live', UNFILTERED + '?changed')
-    named_after(queue, 300)
+    assert named_after(queue, 300) == ['dead']
     assert 'offline_members' not in queue.log()
 
 
