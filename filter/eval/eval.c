@@ -179,17 +179,31 @@ static struct sf_number calculate(const struct sf_instruction *ip,
                          rounded(registers, ip->right));
 }
 
+/* Doubles are the quickest to compare. False: a double might not hold this number exactly. */
+static bool to_exact_real(struct sf_number number, double *real_out) {
+    if (number.kind == SF_NUMBER_INTEGER) {
+        *real_out = (double)number.integer;
+        return fabs(*real_out) < 0x1p53;
+    }
+    *real_out = number.real;
+    return number.kind == SF_NUMBER_REAL;
+}
+
 static unsigned compare_numbers(const struct sf_instruction *ip,
                                 const struct registers *registers) {
     const struct sf_number left = registers->numbers[ip->left];
     const struct sf_number right = registers->numbers[ip->right];
-    if (left.kind == SF_NUMBER_NONE || right.kind == SF_NUMBER_NONE) {
+    double a, b;
+    enum sf_relation relation;
+    if (to_exact_real(left, &a) && to_exact_real(right, &b)) {
+        relation = a < b ? SF_LESS : a > b ? SF_GREATER : SF_EQUAL;
+    } else if (left.kind == SF_NUMBER_NONE || right.kind == SF_NUMBER_NONE) {
         return SF_HAS_UNKNOWN;
+    } else if (left.kind == SF_NUMBER_DIGITS && right.kind == SF_NUMBER_DIGITS) {
+        relation = sf_digits_compare(left, right);
+    } else {
+        relation = sf_rank_compare(rank_in(registers, ip->left), rank_in(registers, ip->right));
     }
-    const enum sf_relation relation =
-        left.kind == SF_NUMBER_DIGITS && right.kind == SF_NUMBER_DIGITS
-            ? sf_digits_compare(left, right)
-            : sf_rank_compare(rank_in(registers, ip->left), rank_in(registers, ip->right));
     return sf_bits_of((relation & ip->relation) != 0, ip);
 }
 
