@@ -10,6 +10,7 @@
 #include "plugin/store/subscription_text.h"
 
 #include <errno.h>
+#include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,8 @@
 /* ---- the child process ---- */
 
 static int to_parent = -1; /* -1 in the broker itself */
+static int n_unseen;       /* subscriptions of the kicked client */
+static jmp_buf after_kick;
 
 static void write_text(const char *text) {
     if (dprintf(to_parent, "%s%c", text, '\0') < 0) {
@@ -27,14 +30,27 @@ static void write_text(const char *text) {
 }
 
 void saved_groups_note(const struct mosquitto *client, const char *text) {
-    if (to_parent >= 0 && (share_has_filter(text) || share_is_parked(text))) {
+    if (to_parent < 0) {
+        return;
+    }
+    if (share_has_filter(text) || share_is_parked(text)) {
         write_text(mosquitto_client_id(client));
         write_text(text);
+    }
+    /* Skip the rest of the kick. Its log line and its writes to shared pages would double the time of a start. */
+    if (--n_unseen == 0) {
+        longjmp(after_kick, 1);
     }
 }
 
 static int list_client(const struct mosquitto *client, void *store) {
-    store_kick(store, client, false);
+    n_unseen = mosquitto_client_sub_count(client);
+    if (n_unseen == 0) {
+        return MOSQ_ERR_SUCCESS;
+    }
+    if (setjmp(after_kick) == 0) {
+        store_kick(store, client, true);
+    }
     return MOSQ_ERR_SUCCESS;
 }
 
