@@ -17,6 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+enum { TEXT_BYTES = UINT16_MAX + 1 }; /* lengths in mosquitto.db have 16 bits */
+
 /* ---- the child process ---- */
 
 static int to_parent = -1; /* -1 in the broker itself */
@@ -81,6 +83,18 @@ static bool keep_if_unfiltered(const struct store *store, char *client_id, char 
     return mosquitto_subscription_add(&member) <= 0;
 }
 
+/* false: the list has ended early. */
+static bool read_text(FILE *list, char text[TEXT_BYTES]) {
+    int c;
+    for (size_t i = 0; i < TEXT_BYTES && (c = getc(list)) != EOF; i++) {
+        text[i] = (char)c;
+        if (c == '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Closes `fd`. false: the list is incomplete, or memory has run out. */
 static bool remove_listed(const struct store *store, int fd, size_t *n_listed) {
     FILE *list = fdopen(fd, "r");
@@ -88,18 +102,14 @@ static bool remove_listed(const struct store *store, int fd, size_t *n_listed) {
         (void)close(fd);
         return false;
     }
-    char *id = NULL, *text = NULL;
-    size_t id_size = 0, text_size = 0;
-    ssize_t id_bytes;
-    bool has_memory = true;
-    while ((id_bytes = getdelim(&id, &id_size, '\0', list)) > 1 && getdelim(&text, &text_size, '\0', list) > 0) {
+    static char id[TEXT_BYTES], text[TEXT_BYTES];
+    bool has_id, has_memory = true;
+    while ((has_id = read_text(list, id)) && id[0] != '\0' && read_text(list, text)) {
         has_memory &= broker_tree_remove(id, text) && keep_if_unfiltered(store, id, text);
         ++*n_listed;
     }
-    free(id);
-    free(text);
     (void)fclose(list);
-    return has_memory && id_bytes == 1;
+    return has_memory && has_id && id[0] == '\0';
 }
 
 static bool list_and_remove(struct store *store, size_t *n_listed) {

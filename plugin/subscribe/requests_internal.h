@@ -5,7 +5,10 @@
 #ifndef PLUGIN_REQUESTS_INTERNAL_H
 #define PLUGIN_REQUESTS_INTERNAL_H
 
-#include "plugin/subscribe/requests.h"
+#include <stdbool.h>
+
+struct mosquitto;
+struct requests;
 
 /* Whether a '?' can begin a filter for this client. */
 bool requests_can_filter(const struct requests *requests, const struct mosquitto *client);
