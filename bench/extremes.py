@@ -75,8 +75,8 @@ COSTLY = {
         message('t', {'a': [1] * 32000}),
     ),
     '16 members that 32,000 elements lack': (either(16, '.a[*].k@ = 1'), message('t', {'a': [1] * 32000})),
-    'a long name after [*]': (f".a[*].{LONG * 16}{{0}}=1", message('t', {'a': [1] * 32000})),
-    'a long number in a selector after [*]': (f".a[*][k:1.{HUGE * 16}{{0}}]=1", message('t', {'a': [[]] * 21000})),
+    'a long name after [*]': (f'.a[*].{LONG * 16}{{0}}=1', message('t', {'a': [1] * 32000})),
+    'a long number in a selector after [*]': (f'.a[*][k:1.{HUGE * 16}{{0}}]=1', message('t', {'a': [[]] * 21000})),
     'selectors with integers of 240 digits': (
         either(8, f".a[k:'{HUGE}@'] = 1"),
         message('t', {'a': [{'k': 1}] * 8000}),
@@ -95,7 +95,7 @@ COSTLY = {
         publication('t', b' ' * 65000 + b'{'),
     ),
     '10 comparisons that need all 240 digits, 250 properties': (
-        many(10, f"p<{HUGE}@"),
+        many(10, f'p<{HUGE}@'),
         message('t', 0, [('p', '1')] + [('p', HUGE + '99999')] * 249),
     ),
     '150 levels that a long topic lacks': (either(150, '$topic[-999] < @'), message('t' + f'/{LONG}' * 199, 0)),

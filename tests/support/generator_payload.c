@@ -176,7 +176,8 @@ static void add_labelled(struct writer *writer, size_t depth) {
     size_t n = 1 + pick(writer, 5);
     add(writer, n > 1 ? "[" : "");
     for (size_t i = 0; i < n; i++) {
-        add(writer, i == 0 ? "{\"b\":" : ",{\"b\":");
+        add(writer, i == 0 ? "{" : ",{");
+        add(writer, pick(writer, 3) == 0 ? "\"c\":" : "\"b\":"); /* members differ, for ANY */
         add_value(writer, depth + 2);
         add(writer, ",\"a\":");
         add(writer, labels[pick(writer, COUNT(labels))].json);
