@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Finds slower code without a clock: instructions per decision, evaluation, payload and new filter, counted by callgrind.
 
-    budget.py BUILD DECISION ENGINE THROTTLE MOSQUITTO PLUGIN [--update]
+    budget.py BUILD DECISION ENGINE THROTTLE READER MOSQUITTO PLUGIN [--update]
 
 BUILD names compiler and optimisation, for instance "x86_64 gcc 12 -O2". budget.json has, for each such name, how many
 instructions each workload may take; for another name they are counted but not checked (exit status 77: skipped), for other
@@ -16,6 +16,7 @@ import tempfile
 from typing import Iterator
 
 import crowd
+import payloads
 import rig
 import sparkplug
 
@@ -23,6 +24,7 @@ SLACK = 0.03
 CROWD_SLACK = 0.1  # in a real broker, the same build varies by some percent with the addresses of strings
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
+BATCHES = ("path", "pretty", "non-ascii", "escaped", "any", "50-selectors", "50-selectors-x10", "50-numeric", "50-in-object")
 OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements",
            "spike": "accepted by spike:.temperature:5"}
 
@@ -54,13 +56,24 @@ def count_workers(mosquitto: str, plugin: str) -> float:
     return instructions
 
 
-def count(function: str, command: list[str]) -> float:
+def count_metrics(mosquitto: str, plugin: str, load: payloads.Load) -> float:
+    """In the whole broker, for each message of Sparkplug."""
+    messages = load.payloads(100_000)
+    with contextlib.ExitStack() as stack:
+        broker = load.start(stack, [mosquitto], plugin, rig.CountedMosquitto)
+        payloads.publish(broker, messages)
+        instructions, copies = payloads.publish(broker, messages)
+    assert 0 < copies < len(messages), f"{copies} copies"
+    return instructions
+
+
+def count(function: str, command: list[str], stdin: str = "") -> float:
     """Instructions in `function` and what it calls, for each call of the workload, which prints how many it made."""
     with tempfile.TemporaryDirectory() as folder:
         out = pathlib.Path(folder, "callgrind.out")
         run = subprocess.run(
             ["valgrind", "--tool=callgrind", f"--toggle-collect={function}", f"--callgrind-out-file={out}", *command],
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE, universal_newlines=True)
+            input=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8")
         if run.returncode != 0:
             sys.exit(f"{' '.join(command)}: exit status {run.returncode}\n{run.stdout}{run.stderr}")
         calls = int(run.stdout.split()[0])
@@ -82,7 +95,7 @@ def workloads(decision: str, engine: str, throttle: str) -> Iterator[tuple[str, 
 
 
 def main(arguments: list[str], update: bool) -> int:
-    build, *programs, mosquitto, plugin = arguments
+    build, *programs, reader, mosquitto, plugin = arguments
     budgets = json.loads(BUDGET.read_text())
     rig.prepare_counting()
     counted = {name: round(count(function, command), 1) for name, function, command in workloads(*programs)}
@@ -90,6 +103,12 @@ def main(arguments: list[str], update: bool) -> int:
     counted["workers"] = round(count_workers(mosquitto, plugin), 1)
     binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
     counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
+    doubles, floats = (count_metrics(mosquitto, plugin, payloads.LOADS[name]) for name in ("doubles", "floats"))
+    counted["doubles/100 floats"] = round(100 * doubles / floats, 1)
+    for name in BATCHES:
+        load = payloads.LOADS[name]
+        batches = b"\0".join(load.payloads(100_000)).decode()
+        counted[f"batch/{name}"] = round(count("measure_us", [reader, *load.filters], batches), 1)
     if update:
         budgets[build] = counted
         BUDGET.write_text(json.dumps(budgets, indent=4, sort_keys=True) + "\n")
@@ -114,6 +133,6 @@ def main(arguments: list[str], update: bool) -> int:
 
 if __name__ == "__main__":
     arguments = [argument for argument in sys.argv[1:] if argument != "--update"]
-    if len(arguments) != 6:
+    if len(arguments) != 7:
         sys.exit(__doc__)
     sys.exit(main(arguments, update="--update" in sys.argv))
