@@ -703,8 +703,9 @@ static bool is_repeated(const struct ref_node *node, const struct ref_message *m
     if (node->op == REF_OP_PAYLOAD) {
         struct ref_kept kept = {.next = 0};
         struct context context = {NULL, message, &kept, false};
-        is_twice = (ref_has_list(node) ? any(&context, node, node, is_path_repeated)
-                                       : is_path_repeated(&context, node)) == SF_TRUE;
+        /* The name of a list can be repeated even if the list is empty. */
+        is_twice = is_path_repeated(&context, node) == SF_TRUE ||
+                   (ref_has_list(node) && any(&context, node, node, is_path_repeated) == SF_TRUE);
         forget(&kept);
     }
     return is_twice;
