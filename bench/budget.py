@@ -16,12 +16,14 @@ import tempfile
 from typing import Iterator
 
 import crowd
+import offline
 import payloads
 import rig
 import sparkplug
 
 SLACK = 0.03
 CROWD_SLACK = 0.1  # in a real broker, the same build varies by some percent with the addresses of strings
+CALLBACKS = ["--toggle-collect=on_acl_check", "--toggle-collect=on_message_in"]
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
 BATCHES = ("path", "pretty", "non-ascii", "escaped", "any", "50-selectors", "50-selectors-x10", "50-numeric", "50-in-object")
@@ -47,9 +49,8 @@ def count_crowd(mosquitto: str, plugin: str) -> float:
 def count_workers(mosquitto: str, plugin: str) -> float:
     """In the plugin, for each message. Every second one is a job for two workers, which needs the most moves (rotation.h)."""
     messages = [rig.message("orders", {"amount": amount}) for amount in (5, 500) * 500]
-    callbacks = ["--toggle-collect=on_acl_check", "--toggle-collect=on_message_in"]
     with contextlib.ExitStack() as stack:
-        broker = rig.CountedMosquitto(stack, [*callbacks, mosquitto], plugin, [["$share/w/orders?.amount>100"]] * 2)
+        broker = rig.CountedMosquitto(stack, [*CALLBACKS, mosquitto], plugin, [["$share/w/orders?.amount>100"]] * 2)
         broker.publish(messages)
         instructions = broker.publish(messages)
         broker.expect(len(messages))
@@ -101,6 +102,8 @@ def main(arguments: list[str], update: bool) -> int:
     counted = {name: round(count(function, command), 1) for name, function, command in workloads(*programs)}
     counted["crowd"] = round(count_crowd(mosquitto, plugin), 1)
     counted["workers"] = round(count_workers(mosquitto, plugin), 1)
+    for value, settings in offline.SETTINGS.items():
+        counted[f"offline/{value}"] = round(offline.count([*CALLBACKS, mosquitto], plugin, settings, n_online=1, n_offline=31), 1)
     binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
     counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
     doubles, floats = (count_metrics(mosquitto, plugin, payloads.LOADS[name]) for name in ("doubles", "floats"))
@@ -120,7 +123,7 @@ def main(arguments: list[str], update: bool) -> int:
     failed = False
     for name, instructions in counted.items():
         budget = budgets[build].get(name, 0)
-        slack = CROWD_SLACK if name in ("crowd", "workers") else SLACK
+        slack = CROWD_SLACK if name in ("crowd", "workers", "offline/queue", "offline/skip") else SLACK
         remark = ""
         if instructions > budget * (1 + slack):
             remark = "too many"
