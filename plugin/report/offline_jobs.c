@@ -30,7 +30,7 @@ __attribute__((noinline)) static void add_warning(struct offline_jobs *jobs, con
     log_text(warning->client, member->session->id);
     log_text(warning->group, group);
     warning->minutes = absence_ms / MINUTE_MS;
-    warning->suggests_skip = member->section->online != NULL && !member->remembers;
+    warning->suggests_skip = member->section->online != NULL;
     jobs->n_in_minute++;
     member->session->is_absence_logged = true;
     free(group);

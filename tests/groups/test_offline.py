@@ -62,11 +62,13 @@ def test_deferred_jobs_count(queue):
     assert queue.queued('dead') == 2
 
 
-def test_no_advice_to_skip_where_options_remember(queue):
+def test_jobs_that_delivery_options_pass_on_do_not_count(queue):
     queue.worker('dead', UNFILTERED + '?changed').leave()
-    queue.worker('live', UNFILTERED + '?changed')
-    assert named_after(queue, 300) == ['dead']
-    assert 'offline_members' not in queue.log()
+    live = queue.worker('live', UNFILTERED + '?changed')
+    assert named_after(queue, 300) == []
+    assert live.numbers()[-1] == 3
+    assert figures(queue) == (1, 0)
+    assert queue.queued('dead') == 0
 
 
 def test_restored_and_expired_members(queue):
