@@ -11,7 +11,6 @@ void begin(const char *configuration) {
     broker_write_file(broker, "acl",
                       "topic write #\ntopic read open/#\ntopic read fill/#\ntopic read fence/#\n");
     broker_write_file(broker, "config.json", "{}");
-    broker_stop_clocks(broker);
     broker_run(broker);
     writer = client_open(broker, "writer");
 }

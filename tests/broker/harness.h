@@ -100,8 +100,6 @@ const char *broker_dir(const struct broker *broker);
 
 /* ---- the clocks ---------------------------------------------------------------------------------------------- */
 
-void broker_stop_clocks(struct broker *broker);
-
 /* A broker's clocks are stopped, so the machine's speed changes no result. This moves them. The broker notices at its
  * next turn: wait for a message, or use client_ping. */
 void broker_pass_time(struct broker *broker, int64_t ms);

@@ -102,10 +102,6 @@ static void find_part(const char *part, const char *usual, char *path, size_t pa
 
 /* ---- the clocks ---------------------------------------------------------------------------------------------- */
 
-void broker_stop_clocks(struct broker *broker) {
-    (void)broker;
-}
-
 static void make_clocks(struct broker *broker) {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/" STOPPED_CLOCKS_FILE, broker->dir);

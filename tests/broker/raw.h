@@ -46,7 +46,7 @@ struct raw_options {
     uint16_t receive_maximum; /* 0: none is sent */
     unsigned listener;        /* number of the port, from 1 (also 0) */
     const struct publish *will;
-    uint16_t keepalive_s; /* only for brokers with stopped clocks */
+    uint16_t keepalive_s;
 };
 
 /* A packet as it came. */

@@ -47,9 +47,7 @@ static pid_t connect_bridge(struct broker *remote) {
 
 /* The bridge reconnects once, and stays connected for four years. Then the remote broker crashes. */
 static void check_session_survives(const char *name) {
-    struct broker *remote = broker_new(PLUGIN SQLITE LISTENER(""));
-    broker_stop_clocks(remote);
-    broker_run(remote);
+    struct broker *remote = broker_start(PLUGIN SQLITE LISTENER(""));
     struct broker *local = broker_start(LISTENER("") "%s\n", bridge_of(name, remote));
     broker_start_clocks(local);
     struct client *reader = client_open(local, "reader");

@@ -181,9 +181,7 @@ static void check_refusal(const char *language, const char *interpreter) {
 static bool keeps_its_watchdog(const char *language, const char *interpreter,
                                const char *const *changes) {
     const struct example *example = changed_example(language, "silent:1m", changes);
-    struct broker *broker = broker_new(PLUGIN PERSISTENT);
-    broker_stop_clocks(broker);
-    broker_run(broker);
+    struct broker *broker = broker_start(PLUGIN PERSISTENT);
     struct program *program = start_code(broker, interpreter, "example", example->code);
     REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%s", example->code);
     struct client *sensor = client_open(broker, "sensor");
@@ -205,9 +203,7 @@ static bool keeps_its_watchdog(const char *language, const char *interpreter,
 /* Two alarms wait for the client "alarms". Only the first has ended. */
 static struct broker *broker_with_late_alarms(void) {
     static const char *const reports[] = {"open", "closed", "open", "open"};
-    struct broker *broker = broker_new(PLUGIN NO_STATE);
-    broker_stop_clocks(broker);
-    broker_run(broker);
+    struct broker *broker = broker_start(PLUGIN NO_STATE);
     configure_clients(broker);
     struct client *reader = keep(broker, "alarms");
     subscribe(reader, "sensor/+/temperature?" DOOR, 1);

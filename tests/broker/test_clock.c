@@ -11,9 +11,7 @@ static struct client *reader;
 static struct client *writer;
 
 static void begin(void) {
-    broker = broker_new(PLUGIN NO_STATE);
-    broker_stop_clocks(broker);
-    broker_run(broker);
+    broker = broker_start(PLUGIN NO_STATE);
     reader = client_open(broker, "reader");
     writer = client_open(broker, "writer");
 }

@@ -259,9 +259,7 @@ static void test_a_mistake_ends_the_replay(void) {
 }
 
 static void test_replays_are_separate_and_limited(void) {
-    struct broker *broker = broker_new(PLUGIN NO_STATE CONTROL);
-    broker_stop_clocks(broker);
-    broker_run(broker);
+    struct broker *broker = broker_start(PLUGIN NO_STATE CONTROL);
     struct client *clients[17];
     for (size_t i = 0; i < N_ROWS(clients); i++) {
         clients[i] = admin_open(broker, (char[]){(char)('a' + (int)i), '\0'});

@@ -179,9 +179,7 @@ static void test_an_alarm(void) {
 }
 
 static void test_a_deferred_message_survives_a_restart(void) {
-    struct broker *broker = broker_new(PLUGIN PERSISTENT);
-    broker_stop_clocks(broker);
-    broker_run(broker);
+    struct broker *broker = broker_start(PLUGIN PERSISTENT);
     struct client *reader = keep(broker, "reader");
     subscribe(reader, "t?every:1m&sql:$correlation_data STARTSWITH 'k'", 1);
     send_data(reader, "t", "first", DATA("k1"), false);

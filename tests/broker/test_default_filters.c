@@ -323,7 +323,6 @@ static void test_an_absent_client_gets_the_new_filter_when_it_returns(void) {
 static void test_a_filter_that_the_client_takes_over_does_not_end(void) {
     struct broker *broker = broker_new(PLUGIN FILE_LINE NO_STATE);
     write_list(broker, FOR_ALL("every:30d"));
-    broker_stop_clocks(broker);
     broker_run(broker);
     struct raw *reader =
         raw_connect(broker, &(struct raw_options){.id = "reader", .receive_maximum = 1});

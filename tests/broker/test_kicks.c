@@ -226,9 +226,7 @@ static void test_kicks_of_hidden_sessions_change_nothing(void) {
     static const char *const commands[] = {"kick-offline 0", "kick-offline 1", "kick-offline 0",
                                            "end-offline", "kick-offline 1"};
     for (size_t i = 0; i < N_ROWS(settings); i++) {
-        struct broker *broker = broker_new(PLUGIN "%s" OTHER("command"), settings[i]);
-        broker_stop_clocks(broker);
-        broker_run(broker);
+        struct broker *broker = broker_start(PLUGIN "%s" OTHER("command"), settings[i]);
         struct client *reader = client_open(broker, "reader");
         subscribe(reader, "a?x=1", 1);
         subscribe(reader, "$share/g/b?x=2", 1);

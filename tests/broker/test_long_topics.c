@@ -27,7 +27,6 @@ static void start_with(const char *store, const char *config_file) {
                                                     "plugin_opt_config_file @DIR@/config.json\n%s",
                         store);
     broker_write_file(broker, "config.json", config_file);
-    broker_stop_clocks(broker);
     broker_run(broker);
     reader = mounted("reader");
     writer = mounted("writer");

@@ -19,7 +19,6 @@ static void begin(void) {
     broker_write_file(broker, "acl",
                       "topic readwrite fence/#\ntopic readwrite house/#\ntopic write secret/#\n"
                       "topic readwrite $CONTROL/#\npattern read " NOTES "%c\n");
-    broker_stop_clocks(broker);
     broker_run(broker);
     writer = admin_open(broker, "writer");
 }

@@ -19,9 +19,7 @@ static void connect_clients(void) {
 }
 
 static void begin(const char *configuration) {
-    broker = broker_new(PLUGIN "%s", configuration);
-    broker_stop_clocks(broker);
-    broker_run(broker);
+    broker = broker_start(PLUGIN "%s", configuration);
     connect_clients();
 }
 

@@ -246,7 +246,6 @@ static struct broker *open_plant(const char *store, const char *options) {
         broker_new(PLUGIN "plugin_opt_config_file @DIR@/plant.json\n%s", options);
     copy_file(broker, "plant.json");
     copy_store(broker, "1.2.0/plant", store);
-    broker_stop_clocks(broker);
     broker_run(broker);
     client_ping(client_open(broker, "early"));
     return broker;
@@ -321,7 +320,6 @@ static void test_1_6_0_with_what_alarms_have_learnt(void) {
     };
     struct broker *broker = broker_new(PLUGIN PERSISTENT);
     copy_store(broker, "1.6.0", "memory");
-    broker_stop_clocks(broker);
     broker_run(broker);
     struct client *writer = client_open(broker, "writer");
     for (size_t i = 0; i < N_ROWS(rows_of_memory); i++) {

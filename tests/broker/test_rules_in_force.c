@@ -34,7 +34,6 @@ static struct broker *start_with(const char *mount_point, const char *config) {
         broker_new(LISTENER("1") LISTENER("2") "mount_point %s\n" PLUGIN NO_STATE CONTROL FILE_LINE,
                    mount_point);
     write_config(broker, config);
-    broker_stop_clocks(broker);
     broker_run(broker);
     return broker;
 }
@@ -274,7 +273,6 @@ static void test_a_node_without_a_password(void) {
     static const char warning[] = "has logged in as a node without a password";
     struct broker *broker = broker_new(PLUGIN NO_STATE FILE_LINE "plugin_opt_cluster a\n");
     write_config(broker, "{'rules': [" RULE("r", "t") "]}");
-    broker_stop_clocks(broker);
     broker_run(broker);
     struct client *client = client_open(broker, "client");
     client_connect(broker,

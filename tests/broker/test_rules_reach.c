@@ -22,7 +22,6 @@ static void write_rule(struct broker *broker, const char *part, const char *expr
 static struct broker *start(const char *options, const char *part, const char *expression) {
     struct broker *broker = broker_new(WITH_RULES "%s", options);
     write_rule(broker, part, expression);
-    broker_stop_clocks(broker);
     broker_run(broker);
     return broker;
 }

@@ -95,7 +95,6 @@ static void test_healthy_brokers_pass(void) {
     for (size_t i = 0; i < N_ROWS(configurations); i++) {
         struct broker *broker = broker_new("%s", configurations[i]);
         write_dynsec(broker, "");
-        broker_stop_clocks(broker);
         broker_run(broker);
         struct client *watcher = keep(broker, "watcher");
         subscribe(watcher, "w?silent:1h", 1);

@@ -31,7 +31,6 @@ static void start(const char *file, const char *settings) {
     broker = broker_new(PERSISTENT PLUGIN CONTROL "plugin_opt_config_file @DIR@/config.json\n%s",
                         settings);
     broker_write_file(broker, "config.json", file);
-    broker_stop_clocks(broker);
     broker_run(broker);
     node = client_open(broker, "node");
 }

@@ -57,7 +57,6 @@ static long birth_bytes(void) {
 static void start(const char *settings) {
     broker = broker_new(PERSISTENT PLUGIN "plugin_opt_config_file @DIR@/config.json\n%s", settings);
     broker_write_file(broker, "config.json", FORMATS);
-    broker_stop_clocks(broker);
     broker_run(broker);
     node = client_open(broker, "node");
     send_birth(0);

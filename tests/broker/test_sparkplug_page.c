@@ -84,7 +84,6 @@ static void check_output(struct program *subscriber, const char *command) {
 
 static void test_each_subscription_prints_what_the_page_shows(void) {
     struct broker *broker = with_formats(broker_new(WITH_FILE NO_STATE));
-    broker_stop_clocks(broker);
     broker_run(broker);
     const char *commands[MAX_EXAMPLES];
     struct program *subscribers[MAX_EXAMPLES];

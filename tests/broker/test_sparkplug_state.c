@@ -117,7 +117,6 @@ static void start(const char *file, const char *settings) {
     broker_write_file(
         broker, "acl",
         "topic readwrite #\nuser reader\ntopic read #\ntopic deny spBv1.0/+/NBIRTH/#\n");
-    broker_stop_clocks(broker);
     broker_run(broker);
 }
 

@@ -158,7 +158,6 @@ static void start(const char *more) {
                       "user uplink\ntopic read home/#\n"
                       "user home\ntopic #\ntopic $CONTROL/subscription-filter/#\n");
     write_passwords(edge, "uplink:local-secret\nhome:x\n");
-    broker_stop_clocks(edge);
     run_edge();
     CHECK_UPLOADED("");
 }

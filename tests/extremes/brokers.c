@@ -129,7 +129,6 @@ void brokers_start(void) {
     run.brokers[PLAIN] = new_broker(PLAIN);
     run.brokers[FILTERING] = new_broker(FILTERING);
     broker_write_file(run.brokers[FILTERING], "config.json", config_file());
-    broker_stop_clocks(run.brokers[FILTERING]);
     run_both();
 }
 
