@@ -91,6 +91,6 @@ void slips_watch_per(struct slips_watch *watch, struct subscription *subscriptio
  * value, as a list does in .tags!=a: then all other messages will match too. It can be called in the middle of a
  * delivery. */
 void slips_first_delivery(struct slips_watch *watch, const struct subscription *subscription,
-                          struct sf_message *message);
+                          struct sf_message *message, const struct mosquitto_evt_acl_check *check);
 
 #endif
