@@ -20,4 +20,8 @@
  * were registered. Call this before those plugins are loaded. */
 bool persist_hooks_begin(mosquitto_plugin_id_t *id);
 
+/* After persist_hooks_begin has succeeded: whether a reload has switched `persistence` on. If so, the broker logs an
+ * error (docs/broker.md, F18). */
+bool persist_hooks_are_refused(mosquitto_plugin_id_t *id);
+
 #endif

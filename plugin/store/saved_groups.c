@@ -9,12 +9,11 @@
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
 
-#include <errno.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum { TEXT_BYTES = UINT16_MAX + 1 }; /* lengths in mosquitto.db have 16 bits */
@@ -39,7 +38,8 @@ void saved_groups_note(const struct mosquitto *client, const char *text) {
         write_text(mosquitto_client_id(client));
         write_text(text);
     }
-    /* Skip the rest of the kick. Its log line and its writes to shared pages would double the time of a start. */
+    /* Skip the rest of the kick. Its log line and its copy-on-write faults would double the time of a start.
+     * The broker holds no lock here. */
     if (--n_unseen == 0) {
         longjmp(after_kick, 1);
     }
@@ -58,7 +58,6 @@ static int list_client(const struct mosquitto *client, void *store) {
 
 static _Noreturn void write_list(struct store *store, int fd) {
     to_parent = fd;
-    quirk_silence_child(fd);
     mosquitto_apply_on_all_clients(list_client, store);
     write_text("");
     _exit(EXIT_SUCCESS);
@@ -117,26 +116,48 @@ static bool list_and_remove(struct store *store, size_t *n_listed) {
     if (pipe(ends) != 0) {
         return false;
     }
-    const pid_t child = fork();
+    const pid_t child = quirk_fork(ends[1]);
     if (child == 0) {
         write_list(store, ends[1]);
     }
     (void)close(ends[1]);
     const bool is_done = remove_listed(store, ends[0], n_listed);
-    while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR) {
-    }
+    (void)quirk_await_child(child); /* the end of the list shows its success */
     return is_done;
 }
 
-void saved_groups_remove(struct store *store) {
+/* The broker tells a plugin neither its version nor its persistence_file, so search the file with the usual name.
+ * false: it may have a share group, or cannot be read. */
+static bool database_lacks_groups(void) {
+    static const char prefix[] = "$share/";
+    const char *folder = mosquitto_persistence_location();
+    char path[PATH_MAX];
+    const int bytes = snprintf(path, sizeof path, "%s/mosquitto.db", folder == NULL ? "." : folder);
+    FILE *database = (size_t)bytes < sizeof path ? fopen(path, "r") : NULL;
+    if (database == NULL) {
+        return false;
+    }
+    size_t n_matched = 0;
+    for (int c; prefix[n_matched] != '\0' && (c = getc(database)) != EOF;) {
+        n_matched = c == prefix[n_matched] ? n_matched + 1 : c == prefix[0];
+    }
+    const bool is_at_end = feof(database);
+    (void)fclose(database);
+    return is_at_end;
+}
+
+bool saved_groups_remove(struct store *store) {
     size_t n = 0;
-    if (!list_and_remove(store, &n)) {
-        log_warning("could not check the restored subscriptions, for lack of memory or of a child process. If this "
-                    "broker saves shared subscriptions, their clients can get unwanted and double messages. Mosquitto "
-                    "2.1.2 saves none. With a later one, raise the broker's limits and restart.");
-    } else if (n > 0) {
+    if (!list_and_remove(store, &n) && (n > 0 || !database_lacks_groups())) {
+        log_error("could not check the restored subscriptions, because a child process has failed or memory has run "
+                  "out. The broker may have saved share groups, whose members would get unwanted and double messages. "
+                  "Allow the broker a child process and more memory, and restart.");
+        return false;
+    }
+    if (n > 0) {
         log_notice("the broker has restored shared subscriptions under the plugin's internal names: %zu. They are "
                    "replaced by those in the state file.",
                    n);
     }
+    return true;
 }

@@ -14,8 +14,8 @@
 #include "plugin/store/store.h"
 
 /* Remove the restored subscriptions that have internal names, and log the outcome. Call this before store_restore, and
- * only while the plugin is being loaded: the broker then has no other plugins, threads or connections. */
-void saved_groups_remove(struct store *store);
+ * only while the plugin is being loaded (quirk_fork). false: some may remain. */
+bool saved_groups_remove(struct store *store) __attribute__((warn_unused_result));
 
 /* Call this for ACL_CHECK(SUBSCRIBE) during store_kick. */
 void saved_groups_note(const struct mosquitto *client, const char *text);

@@ -7,7 +7,7 @@ scarce_memory = shared_module('scarce_memory', 'scarce_memory.c',
     dependencies: plugin_parts_dep,
     gnu_symbol_visibility: 'hidden',
     link_args: ['-Wl,--wrap=mosquitto_subscription_add,--wrap=mosquitto_subscription_delete',
-        '-Wl,--wrap=rotation_shuffle,--wrap=parking_settle'],
+        '-Wl,--wrap=rotation_shuffle,--wrap=parking_settle,--wrap=fork,--wrap=alarm'],
 )
 
 foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'offline', 'skip', 'random_skip', 'logins', 'saved_groups', 'versions']

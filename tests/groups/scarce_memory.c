@@ -8,6 +8,8 @@
  *     FAILED_UNPARKINGS=3  adding a member that was parked (parking.h) fails three times
  *     AT_MEMORY_LIMIT=1    moves have 0 to 800 bytes of the broker's memory_limit
  *     BYTES_TO_PARK=100    parking_settle has 100 bytes of it, unless the file "enough-memory" exists
+ *     FAILED_FORKS=1       fork fails
+ *     HANGING_CHILDREN=1   a child process hangs, and its time is up at once
  */
 #include "plugin/broker/broker.h"
 #include "plugin/store/parking.h"
@@ -15,6 +17,7 @@
 #include "plugin/store/subscription_text.h"
 #include "plugin/store/witnesses.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +29,8 @@ __typeof__(mosquitto_subscription_delete) __real_mosquitto_subscription_delete,
     __wrap_mosquitto_subscription_delete;
 __typeof__(rotation_shuffle) __real_rotation_shuffle, __wrap_rotation_shuffle;
 __typeof__(parking_settle) __real_parking_settle, __wrap_parking_settle;
+__typeof__(fork) __real_fork, __wrap_fork;
+__typeof__(alarm) __real_alarm, __wrap_alarm;
 
 enum { MAX_BLOCKS = 256 };
 
@@ -118,4 +123,16 @@ void __wrap_parking_settle(struct parking *parking) {
     while (n_blocks > 0) {
         mosquitto_free(blocks[--n_blocks]);
     }
+}
+
+pid_t __wrap_fork(void) {
+    return setting("FAILED_FORKS") > 0 ? -1 : __real_fork();
+}
+
+unsigned __wrap_alarm(unsigned seconds) {
+    if (setting("HANGING_CHILDREN") > 0) {
+        (void)raise(SIGALRM);
+        (void)pause();
+    }
+    return __real_alarm(seconds);
 }

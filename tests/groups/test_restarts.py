@@ -461,8 +461,24 @@ def test_a_new_location_beside_the_setting_state_file(state_file, n_warnings):
         assert queue.log().count(NEW_LOCATION) == queue.log().count('Restart the broker.') == n_warnings
 
 
-def test_a_restart_names_persistence_that_only_a_reload_has_switched_on(queue):
+@pytest.mark.parametrize('store', STORES)
+def test_a_reload_that_keeps_persistence_says_nothing_of_it(store):
+    with WorkQueue(store=store) as queue:
+        queue.signal(signal.SIGHUP)
+        queue.worker('w', GROUP).leave()
+        queue.restart()
+        queue.send_jobs()
+        assert queue.queued('w') == 10
+        assert 'persistence true' not in queue.log()
+
+
+def test_a_reload_that_switches_persistence_on_asks_for_a_restart(queue):
     add_by_reload(queue, 'persistence true')
+    assert 'a reload has set persistence true' in queue.log()
     queue.worker('w', GROUP).leave()
     queue.restart()
     assert 'in a run that had started without persistence true' in queue.log()
+    queue.worker('w', GROUP).leave()
+    queue.restart()
+    queue.send_jobs()
+    assert queue.queued('w') == 10

@@ -4,7 +4,7 @@
 import struct
 
 import pytest
-from work_queue import GROUP, TENANTS, UNFILTERED, WorkQueue
+from work_queue import CONTROL, GROUP, SCARCE_MEMORY, TENANTS, UNFILTERED, WorkQueue
 
 INTERNAL = '$share/workers\x02kv:.amount>100/orders'
 PARKED = '$share/\x03' + 16 * '0' + INTERNAL.replace('/', '\x03') + '/$subscription-filter\x02'
@@ -63,3 +63,27 @@ def test_other_sessions_notice_nothing():
         restart_with(queue)
         assert queue.queued('w') == 20
         assert not any(text in queue.log() for text in ('administrative', 'internal names', 'could not check'))
+
+
+@pytest.mark.parametrize('fault', ['FAILED_FORKS', 'HANGING_CHILDREN'])
+def test_a_failed_check_is_a_problem_only_if_groups_were_saved(monkeypatch, fault):
+    with WorkQueue(CONTROL, plugin=SCARCE_MEMORY) as queue:
+        queue.worker('w', GROUP).leave()
+        monkeypatch.setenv(fault, '1')
+        restart_with(queue)
+        assert (queue.queued('w'), queue.control('getStats')['problems']) == (10, 0)
+        assert 'could not check' not in queue.log()
+        restart_with(queue, INTERNAL)
+        assert queue.control('getStats')['problems'] == queue.log().count('could not check') == 1
+        queue.queued('w')
+        monkeypatch.delenv(fault)
+        restart_with(queue, INTERNAL)
+        assert (queue.queued('w'), queue.control('getStats')['problems']) == (10, 0)
+
+
+def test_a_failed_check_is_a_problem_if_the_database_has_another_name(monkeypatch):
+    with WorkQueue(CONTROL + 'persistence_file other.db\n', plugin=SCARCE_MEMORY) as queue:
+        queue.worker('w', GROUP).leave()
+        monkeypatch.setenv('FAILED_FORKS', '1')
+        queue.restart()
+        assert queue.control('getStats')['problems'] == 1
