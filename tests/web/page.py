@@ -59,7 +59,7 @@ def try_filter(topic: str, filter: str) -> None:
 
 
 def await_counts() -> None:
-    browser.wait('feed.topic == document.querySelector("#topic").value && replay?.feed == feed && !replay.isCounting')
+    browser.wait('feed.topic == withoutGroup(input("topic").value) && replay?.feed == feed && !replay.isCounting')
 
 
 def click_row(selector: str, text: str) -> None:

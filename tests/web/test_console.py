@@ -80,7 +80,7 @@ def test_live_messages():
         browser.run('return document.querySelector("#message-payload").value')
         == '{\n  "list": [\n    1.50,\n    {}\n  ],\n  "text": "a:b, {c}"\n}'
     ), 'readable, and nothing else changed'
-    says('#reason', "room=a is true")
+    says('#reason', 'room=a is true')
 
 
 def test_tree_and_plot():

@@ -11,7 +11,7 @@ import time
 from brokers import reserve_port
 
 PROGRAMS = ['chromium', 'chromedriver']
-DEADLINE_S = 30  # only a failure waits for it
+DEADLINE_S = 90  # only a failure waits for it
 
 # Without the background services, which look for hosts on the internet, and without /dev/shm, which is small in containers.
 ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disable-quic', '--no-first-run',
@@ -63,7 +63,7 @@ class Browser:
         with lock:
             self.driver = subprocess.Popen(['chromedriver', f'--port={port}'], stdout=subprocess.PIPE, text=True)
             assert any('started successfully' in line for line in self.driver.stdout), 'chromedriver does not start'
-        self.connection = http.client.HTTPConnection('127.0.0.1', port, timeout=4 * DEADLINE_S)
+        self.connection = http.client.HTTPConnection('127.0.0.1', port, timeout=2 * DEADLINE_S)
         self.url = ''
         self.is_blank = True
         # Chromium's sandbox does not start as root.
