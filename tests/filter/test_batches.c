@@ -132,6 +132,7 @@ static void test_more_keys_than_the_index_holds(void) {
         compile(text);
     }
     add("]");
+    compile("[b0:2].a0=1"); /* the first keys are still right */
     check_that_all_filters_hold();
 }
 
