@@ -141,7 +141,7 @@ def mixed_batch(r: Random) -> bytes:
     readings = []
     for i in range(315):
         kinds: list[dict[str, object]] = [{'u': 'Cel', 'v': real(r)}, {'vb': True}, {'v': i, 't': 5}, {'vs': 'ok'}]
-        readings.append({'n': f'sensor-{i}', **kinds[i % 4]})
+        readings.append(dict[str, object](n=f'sensor-{i}') | kinds[i % 4])
     return encode({'readings': readings, 'load': r.randrange(101)})
 
 
