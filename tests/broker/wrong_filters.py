@@ -5,7 +5,9 @@ import json
 import re
 import signal
 
+import mqtt
 import pytest
+from connection import Connection
 from notes_site import Site, grep, payloads, tool
 
 NOON = 1767268800
@@ -186,3 +188,17 @@ def test_rules_that_are_constant_on_purpose():
         "$clientid LIKE 'a%'",
     ):
         assert 'warning' not in check_rules(rule(text)), text
+
+
+def test_a_crowd_gets_costly_notes_a_few_at_a_time():
+    site = Site()
+    readers = [Connection(site.broker.address, f'reader{i}', 'reader') for i in range(10)]
+    for reader in readers:
+        reader.subscribe('a?.tags!=x&.old!=.new', 0)
+    payload = json.dumps(CHANGED | {'tags': ['y'], 'text': 60_000 * 'x'}).encode()
+    told = []
+    for _ in range(2 * len(readers)):
+        site.device.ping(mqtt.publication('a', payload))
+        told.append(set(re.findall(r'(reader\d).*only sql:', site.new_log())))
+    assert max(map(len, told)) <= 2
+    assert len(set().union(*told)) == len(readers)
