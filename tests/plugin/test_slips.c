@@ -19,7 +19,7 @@ static unsigned examine_all(struct slips_watch *watch, struct subscription *all,
     for (struct subscription *s = all; s < all + N_SUBSCRIPTIONS; s++) {
         const unsigned before = s->n_examined;
         if (s->is_examined) {
-            slips_watch_fit(watch, s, message, NULL, truth);
+            slips_examine(watch, s, message, NULL, truth);
         }
         n += s->n_examined - before;
     }
@@ -39,7 +39,8 @@ static void check_examined(const char *expression, const char *payload, unsigned
     struct sf_message *message = sf_message_new(schema);
     REQUIRE(message != NULL && sf_message_set_payload(message, payload, strlen(payload)), "memory");
     for (size_t i = 0; i < N_SUBSCRIPTIONS; i++) {
-        all[i] = (struct subscription){.terms.filter = filter, .is_examined = true};
+        all[i] =
+            (struct subscription){.terms.filter = filter, .is_examined = true, .awaits_fit = true};
     }
     for (int tick = 0; tick < 2; tick++) {
         const unsigned n = examine_all(&watch, all, message);
