@@ -39,6 +39,18 @@ def test_a_member_returns_with_its_queue_and_its_options(queue):
     assert {(message.qos, message.subscription_id) for message in first.messages()} == {(1, 7)}
 
 
+def test_the_control_api_says_why_a_member_gets_no_jobs(queue):
+    def answer():
+        return queue.control('testDelivery', clientid='dead', topic='orders', payload='{"amount":500}')
+
+    live = queue.worker('live', GROUP)
+    queue.worker('dead', GROUP).leave()
+    assert answer()['result'] == 'held back'
+    assert 'is offline' in answer()['subscriptions'][0]['notes'][0]
+    live.leave()
+    assert answer()['result'] == 'delivered'
+
+
 def test_turns_stay_even_beside_many_offline_members(queue):
     queue.add_offline(100)
     live = [queue.worker(f'w{i}', GROUP) for i in range(4)]
