@@ -97,6 +97,20 @@ def test_f109_clean_start_takes_over_the_last_connected_member(listener):
         assert (successor.numbers(), later.numbers()) == ([], list(range(10, 20)))
 
 
+def test_jobs_in_the_same_round_as_that_takeover_are_filtered(listener):
+    with start(listener, SKIP) as queue:
+        queue.worker('live', GROUP)
+        later = queue.worker('later', '$share/later/orders?.amount<100', 'other')
+        queue.worker('dead', GROUP, 'other').leave()
+        link = listener.open()
+        queue.settle()
+        later.socket.sendall(mqtt.publication('$CONTROL/test/v1', b'freeze'))
+        queue.await_frozen()
+        link.sendall(mqtt.packet(mqtt.CONNECT, mqtt.connection('live', 'ann', True, mqtt.session_expiry(60))))
+        assert queue.deal('dead') == JOBS
+        assert later.numbers() == list(range(10, 20))
+
+
 @pytest.mark.parametrize('setting', ['', SKIP], ids=['queue', 'skip'])
 @pytest.mark.parametrize(
     'clean_start, denied, jobs', [(False, 'other', JOBS), (False, UNFILTERED, []), (True, 'other', [])]
