@@ -12,7 +12,7 @@
 
 #include <jansson.h>
 
-#define REPLAY_KEYS "expression topicFilter offset messages until"
+#define REPLAY_KEYS "expression topicFilter offset from messages until"
 
 /* Empty when zeroed. */
 struct replays {
