@@ -41,12 +41,18 @@ ONES = [1] * 256
 LONG_REAL = '1' + '0' * 30 + '.' + '1' * 60000
 HUGE = '9' * 240
 
+# A filter should not match: sending 1,000 copies takes longer than filtering them.
 COSTLY = {
     'LIKE with _': (f"sql:p LIKE '%25{'a' * 57}_b{{0}}%25'", message('t', 0, [('p', 'a' * 64000)])),
     'LOWER($payload) LIKE': (f"sql:LOWER($payload) LIKE '%25{'a' * 40}_b{{0}}%25'", message('t', 'A' * 65000)),
     'CONTAINS': (f"sql:p CONTAINS '{'a' * 60}b{{0}}'", message('t', 0, [('p', 'a' * 64000)])),
     '480 equalities, 250 properties of one name': (many(480, 'p=@'), repeated('z')),
     '10 equalities with long texts, the same': (many(10, f'p={LONG}@'), repeated('x')),
+    '10 inequalities that need all 250 bytes, the same': (
+        many(9, f'p!={LONG}{{0:05}}') + f'&p!={LONG}xxxxx',
+        repeated('x'),
+    ),
+    '10 long tags, 250 tags': ('tag:' + many(10, f'{LONG}@', '||'), message('t', 0, [('TAGS', 'x' * 250)] * 250)),
     '400 comparisons with numbers, the same': (many(400, 'p<1@'), repeated('9')),
     '140 paths that the payload lacks': (
         'sql:' + many(140, '.a@.b = 1', ' OR '),
@@ -65,6 +71,14 @@ COSTLY = {
     '[*] in a LIKE with 120 parts': (
         f"sql:.a[*] LIKE '{'%25a_' * 120}%25b{{0}}'",
         message('t', {'a': ['a' * 250] * 256}),
+    ),
+    '[*] in a LIKE with 250 parts': (
+        f"sql:.a[*] LIKE '{'%25_' * 249}%25b{{0}}'",
+        message('t', {'a': ['a' * 250] * 256}),
+    ),
+    '[*] in a LIKE whose parts nearly match': (
+        f"sql:.a[*] LIKE '{'%25a_aab' * 27}%25c{{0}}'",
+        message('t', {'a': ['aaaaaaaab' * 27] * 256}),
     ),
     '[*] in 256 numbers': (f"sql:.a[*] IN ({many(256, '2@', ',')})", unparsed(a=ONES)),
     'becomes, [*] with long numbers': ('becomes&' + either(16, '.a[*] < @'), unparsed(a=f'[{LONG_REAL},null]')),
@@ -87,7 +101,7 @@ COSTLY = {
         message('t', 0, [('p', '0' * 60000 + HUGE)]),
     ),
     '100 comparisons beyond 64 bits, 250 properties': (
-        many(100, f"p<{'9' * 25}@"),
+        many(99, f"p<{'9' * 25}@") + f"&p<-{'9' * 25}",
         message('t', 0, [('p', '1')] + [('p', '9' * 250)] * 249),
     ),
     '250 IS NULL, broken JSON after 65,000 blanks': (
@@ -95,7 +109,7 @@ COSTLY = {
         publication('t', b' ' * 65000 + b'{'),
     ),
     '10 comparisons that need all 240 digits, 250 properties': (
-        many(10, f'p<{HUGE}@'),
+        many(9, f'p<{HUGE}@') + f'&p>{HUGE}99999',
         message('t', 0, [('p', '1')] + [('p', HUGE + '99999')] * 249),
     ),
     '150 levels that a long topic lacks': (either(150, '$topic[-999] < @'), message('t' + f'/{LONG}' * 199, 0)),

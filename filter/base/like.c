@@ -185,7 +185,43 @@ static struct sf_text next_segment(struct sf_text *pattern, bool *is_last_out) {
     return segment;
 }
 
+static size_t character_bytes(const char *at, const char *end) {
+    return (unsigned char)*at < 0x80 ? 1 : sf_utf8_next(at, (size_t)(end - at), NULL);
+}
+
+/* Remove segments that follow each other closely in the text, and that text. They are tried place by place, because
+ * `find` takes long to start. Stops when one segment has cost too many comparisons in vain. */
+static void skip_close_segments(struct sf_text *pattern, struct sf_text *text) {
+    enum { MOST_IN_VAIN = 16 };
+    const char *const pattern_end = pattern->data + pattern->bytes;
+    const char *const text_end = text->data + text->bytes;
+    const char *segment = pattern->data;
+    const char *place = text->data;
+    size_t n_in_vain = 0;
+    for (const char *next = segment, *at = place;
+         next < pattern_end && at < text_end && n_in_vain < MOST_IN_VAIN;) {
+        const char wanted = *next++;
+        if (wanted == SF_LIKE_RUN) {
+            segment = next;
+            place = at;
+            n_in_vain = 0;
+        } else if (wanted == SF_LIKE_ONE) {
+            at += character_bytes(at, text_end);
+        } else if (wanted == *at) {
+            at++;
+        } else {
+            n_in_vain += (size_t)(next - segment);
+            place += character_bytes(place, text_end);
+            next = segment;
+            at = place;
+        }
+    }
+    *pattern = (struct sf_text){segment, (size_t)(pattern_end - segment)};
+    *text = (struct sf_text){place, (size_t)(text_end - place)};
+}
+
 bool sf_like(struct sf_text text, struct sf_text pattern) {
+    enum { SHORT_PATTERN_BYTES = 32 }; /* it cannot have many segments */
     bool is_last = false;
     struct sf_text segment = next_segment(&pattern, &is_last);
     size_t matched = match_start(segment, text);
@@ -195,6 +231,9 @@ bool sf_like(struct sf_text text, struct sf_text pattern) {
     for (;;) {
         text.data += matched;
         text.bytes -= matched;
+        if (pattern.bytes > SHORT_PATTERN_BYTES) {
+            skip_close_segments(&pattern, &text);
+        }
         segment = next_segment(&pattern, &is_last);
         if (is_last) {
             return match_end(segment, text);

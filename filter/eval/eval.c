@@ -133,18 +133,45 @@ static unsigned test_one(const struct sf_instruction *ip, struct sf_message *mes
     return SF_HAS_UNKNOWN;
 }
 
-/* Test a field. If any of its values may hold, their truths are combined like those of an OR. */
-static unsigned test(const struct sf_instruction *ip, struct sf_message *message) {
-    unsigned when_true = ip->deciding == SF_TRUE ? SF_DECIDED : 0;
+static unsigned bits_when_true(const struct sf_instruction *ip) {
+    return ip->deciding == SF_TRUE ? SF_DECIDED : 0;
+}
+
+/* Combine the truth for values[index] with `bits`, which are not true, as an OR does. */
+static unsigned test_another(const struct sf_instruction *ip, struct sf_message *message,
+                             uint32_t index, unsigned bits) {
+    const unsigned next = test_one(ip, message, index);
+    return next == bits_when_true(ip) || next == SF_HAS_UNKNOWN ? next : bits;
+}
+
+/* Test the earlier values of a field. `bits` are those of its last value. */
+static unsigned test_earlier(const struct sf_instruction *ip, struct sf_message *message,
+                             unsigned bits) {
+    const unsigned when_true = bits_when_true(ip);
+    size_t n = 0;
+    const uint8_t *chosen = message->repeats.n_reads < SF_READS_BEFORE_INDEX
+                                ? NULL
+                                : sf_message_choose_earlier(message, ip, &n);
+    if (chosen != NULL) {
+        for (size_t i = 0; bits != when_true && i < n; i++) {
+            bits = test_another(ip, message, message->n_slots + chosen[i], bits);
+        }
+        return bits;
+    }
     uint32_t index = ip->slot;
-    unsigned bits = test_one(ip, message, index);
-    while (bits != when_true &&
-           (message->values[index].state & ip->special & SF_VALUE_EARLIER) != 0) {
+    while (bits != when_true && (message->values[index].state & SF_VALUE_EARLIER) != 0) {
         index = sf_message_earlier(message, index);
-        unsigned next = test_one(ip, message, index);
-        bits = next == when_true || next == SF_HAS_UNKNOWN ? next : bits;
+        bits = test_another(ip, message, index, bits);
+        message->repeats.n_reads++;
     }
     return bits;
+}
+
+/* Test a field: its last value, or all if any of them may hold. */
+static unsigned test(const struct sf_instruction *ip, struct sf_message *message) {
+    const unsigned bits = test_one(ip, message, ip->slot);
+    const bool has_more = (message->values[ip->slot].state & ip->special & SF_VALUE_EARLIER) != 0;
+    return has_more ? test_earlier(ip, message, bits) : bits;
 }
 
 /* ---- registers ------------------------------------------------------------------------------------------------- */

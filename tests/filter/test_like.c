@@ -62,8 +62,9 @@ static void test_like_is_what_the_language_says(void) {
         size_t n_letters = 1 + test_random(&state) % N_ROWS(letters);
         size_t first = test_random(&state) % N_ROWS(letters);
         bool is_long = test_random(&state) % 8 == 0;
+        bool has_long_segments = is_long && test_random(&state) % 2 == 0;
         for (size_t i = test_random(&state) % (is_long ? 66 : 9); i > 0; i--) {
-            size_t kind = test_random(&state) % (is_long ? 80 : 5);
+            size_t kind = test_random(&state) % (has_long_segments ? 80 : 5);
             size_t letter = (first + test_random(&state) % n_letters) % N_ROWS(letters);
             add(&pattern, kind == 0 ? ANY : kind == 1 ? RUN : letter);
         }

@@ -257,6 +257,66 @@ static void test_256_values_of_one_name_are_all_seen(void) {
     check(sql, SF_TRUE);
 }
 
+/* The last ones all round to the same double. */
+static const char *const repeated[] = {"x",
+                                       "a long text",
+                                       "a long test",
+                                       "-3",
+                                       "5",
+                                       "05",
+                                       "7",
+                                       "5.0",
+                                       "6.5",
+                                       "-100000000000000000001",
+                                       "1e20",
+                                       "99999999999999999999",
+                                       "100000000000000000000",
+                                       "100000000000000000001"};
+
+static void test_the_index_of_repeated_names_changes_no_truth(void) {
+    static const char *const starts[] = {"a=", "b=", "a!=", "a<", "b<=", "b>", "a>="};
+    enum { N_TEXTS = 3, N_EQUALITIES = 3 };
+    uint64_t state = test_seed();
+    open_fixture();
+    compile("a=1&b=1");
+    for (size_t round = 0; round < 5000; round++) {
+        const size_t start = round % N_ROWS(starts);
+        const size_t first = start < N_EQUALITIES ? 0 : N_TEXTS;
+        char text[64];
+        snprintf(text, sizeof text, "%s%s", starts[start],
+                 repeated[first + test_random(&state) % (N_ROWS(repeated) - first)]);
+        struct sf_filter *filter = NULL;
+        REQUIRE(sf_compile(fixture.schema, NULL, text, strlen(text), &filter, NULL) == SF_OK, "%s",
+                text);
+        reset();
+        const bool is_full = round % 500 == 0;
+        for (size_t n = is_full ? SF_MAX_PROPERTIES : 12; n > 0; n--) {
+            add(is_full || test_random(&state) % 2 == 0 ? "a" : "b",
+                repeated[test_random(&state) % N_ROWS(repeated)]);
+            fixture.message->repeats.n_reads = 0;
+            const enum sf_truth of_all_values = sf_eval(filter, fixture.message);
+            fixture.message->repeats.n_reads = SF_READS_BEFORE_INDEX;
+            CHECK(sf_eval(filter, fixture.message) == of_all_values, "%s in round %zu", text,
+                  round);
+        }
+        sf_filter_unref(filter);
+    }
+}
+
+static void test_many_clauses_read_few_repeated_values(void) {
+    open_fixture();
+    const struct sf_filter *filter = compile("a!=1&a!=a long text&a<2&a<-100000000000000000000");
+    reset();
+    for (size_t i = 0; i < SF_MAX_PROPERTIES; i++) {
+        add("a", i == 0 ? "-1e30" : "5");
+    }
+    for (size_t i = 0; i < 100; i++) {
+        check(filter, SF_TRUE);
+    }
+    const uint32_t n_reads = fixture.message->repeats.n_reads;
+    CHECK(n_reads > 0 && n_reads < SF_READS_BEFORE_INDEX + SF_MAX_PROPERTIES, "%u", n_reads);
+}
+
 static void test_256_names_are_all_seen(void) {
     open_fixture();
     static char names[SF_MAX_PROPERTIES][8];
@@ -447,6 +507,8 @@ int main(int argc, char **argv) {
         TEST(test_more_than_256_properties_match_nothing),
         TEST(test_thousands_of_properties_match_nothing),
         TEST(test_256_values_of_one_name_are_all_seen),
+        TEST(test_the_index_of_repeated_names_changes_no_truth),
+        TEST(test_many_clauses_read_few_repeated_values),
         TEST(test_256_names_are_all_seen),
         TEST(test_functions_without_a_result),
         TEST(test_eval_payload_keeps_nothing),
