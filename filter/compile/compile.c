@@ -16,7 +16,8 @@ struct compiler {
     bool strict_integers;
     uint16_t open_truths; /* how many truth registers are in use */
     bool is_in_each;      /* a field with [*] is the present element */
-    bool has_hoisted;     /* the computed operands of this comparison are in registers already */
+    /* the present comparison, if its computed operands are in registers already */
+    const struct sf_node *hoisted;
 };
 
 static void emit_condition(struct compiler *c, const struct sf_node *node, bool negated,
@@ -77,10 +78,8 @@ static void prepare(struct compiler *c, struct sf_node *node) {
         node->slot = sf_emit_field(&c->out, &node->field);
     }
     node->is_costly = is_costly_itself(node);
-    uint16_t position = 0;
     for (struct sf_node *child = has_star(node) ? NULL : node->first; child != NULL;
          child = child->next) {
-        child->position = position++;
         prepare(c, child);
         node->is_costly = node->is_costly || child->is_costly;
     }
@@ -207,12 +206,23 @@ static bool is_computed(const struct sf_node *operand) {
 }
 
 static bool is_hoisted(const struct compiler *c, const struct sf_node *operand) {
-    return c->has_hoisted && is_computed(operand);
+    return c->hoisted != NULL && is_computed(operand);
+}
+
+/* The place of a computed operand in its comparison, from 0. It may be a copy, which has the same children. */
+static uint16_t position_in(const struct sf_node *comparison, const struct sf_node *operand) {
+    uint16_t position = 0;
+    for (const struct sf_node *each = comparison->first; each->first != operand->first;
+         each = each->next) {
+        position++;
+    }
+    return position;
 }
 
 /* The registers 0 and 1 stay free for the loop. */
-static uint16_t register_of_hoisted(const struct sf_node *number) {
-    return (uint16_t)(2 + number->position);
+static uint16_t register_of_hoisted(const struct sf_node *comparison,
+                                    const struct sf_node *number) {
+    return (uint16_t)(2 + position_in(comparison, number));
 }
 
 /* Returns whether the comparison has operands to hoist. */
@@ -225,9 +235,10 @@ static bool hoist_operands(struct compiler *c, const struct sf_node *comparison,
             continue;
         }
         if (sf_node_kind(operand) == SF_KIND_NUMBER) {
-            emit_number(c, operand, register_of_hoisted(operand));
+            emit_number(c, operand, register_of_hoisted(comparison, operand));
         } else {
-            emit_truth(c, operand, (uint16_t)(c->open_truths + operand->position), group);
+            emit_truth(c, operand, (uint16_t)(c->open_truths + position_in(comparison, operand)),
+                       group);
         }
         has_hoisted = true;
     }
@@ -238,7 +249,7 @@ static bool hoist_operands(struct compiler *c, const struct sf_node *comparison,
 static uint16_t emit_compared_number(struct compiler *c, const struct sf_node *operand,
                                      uint16_t register_) {
     if (is_hoisted(c, operand)) {
-        return register_of_hoisted(operand);
+        return register_of_hoisted(c->hoisted, operand);
     }
     emit_number(c, operand, register_);
     return register_;
@@ -665,8 +676,8 @@ static size_t emit_loop(struct compiler *c, const struct sf_node *node,
         add_element_slots(&slots, node);
         return sf_emit_any(&c->out, slots.at, slots.n, c->open_truths);
     }
-    c->has_hoisted = hoist_operands(c, node, group);
-    return sf_emit_each(&c->out, elements->slot, c->open_truths, c->has_hoisted);
+    c->hoisted = hoist_operands(c, node, group) ? node : NULL;
+    return sf_emit_each(&c->out, elements->slot, c->open_truths, c->hoisted != NULL);
 }
 
 /* A condition on a field with [*] holds if it holds for any element. */
@@ -678,7 +689,7 @@ static void emit_for_elements(struct compiler *c, const struct sf_node *node, bo
     c->is_in_each = true;
     emit_condition(c, node, is_negative(node), &inner);
     c->is_in_each = false;
-    c->has_hoisted = false;
+    c->hoisted = NULL;
     sf_group_return(&c->out, &inner);
     sf_emit_each_end(&c->out, each);
     sf_group_emit(&c->out, group, SF_OP_HOLDS, negated == is_negative(node))->left = register_;

@@ -45,9 +45,9 @@ struct sf_node {
     bool is_constant;
     /* this condition, or one below it, may look at many bytes (set by the compiler) */
     bool is_costly;
-    uint16_t position; /* among its siblings, from 0 (set by the compiler) */
-    uint32_t slot;     /* of the field (set by the compiler) */
-    size_t start;      /* the position in the parsed text, with parentheses */
+    uint8_t truth; /* enum sf_truth, for the message that is explained (set by sf_explain) */
+    uint32_t slot; /* of the field (set by the compiler) */
+    size_t start;  /* the position in the parsed text, with parentheses */
     size_t bytes;
     struct sf_node *first; /* the first child; each child points to the next */
     struct sf_node *next;

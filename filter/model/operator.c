@@ -36,6 +36,8 @@ const unsigned sf_n_operators = sizeof sf_operators / sizeof sf_operators[0];
 
 const struct sf_operator *sf_operator_find(struct sf_text word) {
     const char first = word.bytes == 0 ? '\0' : sf_to_upper(word.data[0]);
+    /* Each name in a filter comes here. Unrolled, the loop compares `first` with constants. */
+#pragma GCC unroll 32
     for (size_t i = 0; i < sf_n_operators; i++) {
         if (sf_operators[i].word[0] == first && sf_text_is_word(word, sf_operators[i].word)) {
             return &sf_operators[i];

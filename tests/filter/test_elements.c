@@ -252,6 +252,11 @@ static void test_explanations_name_the_element_that_decided(void) {
                       ".z[*]=porch is unknown: .z is 'porch', which is not a list\n");
     check_explanation(".z=porch", "{\"z\":\"[1]\"}", ".z=porch is false: .z is '[1]'\n");
     check_explanation(".z[*]=porch", "{}", ".z[*]=porch is unknown: .z is missing\n");
+    check_explanation("sql:.z[*] = (.s LIKE 'a_')", "{\"z\":[true,false],\"s\":\"b\"}",
+                      ".z[*] = .s LIKE 'a_' is true: .z[1] is 'false'; .s is 'b'\n");
+    check_explanation(
+        "sql:.z[*] = (.s LIKE 'a_')", "{\"z\":[true,false]}",
+        ".z[*] = .s LIKE 'a_' is unknown: .z[0] is 'true'; .z[1] is 'false'; .s is missing\n");
 }
 
 static void test_a_list_that_is_there_is_not_noted_as_missing(void) {
