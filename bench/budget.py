@@ -26,7 +26,8 @@ CROWD_SLACK = 0.1  # in a real broker, the same build varies by some percent wit
 CALLBACKS = ["--toggle-collect=on_acl_check", "--toggle-collect=on_message_in"]
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
-BATCHES = ("path", "pretty", "non-ascii", "escaped", "any", "50-selectors", "50-selectors-x10", "50-numeric", "50-in-object")
+BATCHES = ("path", "pretty", "non-ascii", "escaped", "mixed", "any", "text-on-numbers",
+           "50-selectors", "50-selectors-x10", "50-numeric", "50-in-object")
 OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements",
            "spike": "accepted by spike:.temperature:5"}
 

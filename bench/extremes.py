@@ -40,6 +40,7 @@ def unparsed(**members: object) -> bytes:
 ONES = [1] * 256
 LONG_REAL = '1' + '0' * 30 + '.' + '1' * 60000
 HUGE = '9' * 240
+TINY_KEYS = message('t', {'a': [{'k': 1e-99}] * 5000 + [1] * 600})  # more elements than the index holds
 
 # A filter should not match: sending 1,000 copies takes longer than filtering them.
 COSTLY = {
@@ -91,6 +92,9 @@ COSTLY = {
     '16 members that 32,000 elements lack': (either(16, '.a[*].k@ = 1'), message('t', {'a': [1] * 32000})),
     'a long name after [*]': (f'.a[*].{LONG * 16}{{0}}=1', message('t', {'a': [1] * 32000})),
     'a long number in a selector after [*]': (f'.a[*][k:1.{HUGE * 16}{{0}}]=1', message('t', {'a': [[]] * 21000})),
+    'a selector on 21,000 empty lists': ('.a[*][k:a{0}].v>1', message('t', {'a': [[]] * 21000})),
+    'selectors with texts, keys like 1e-99': ('.a[k:a{0}].v>1', TINY_KEYS),
+    'selectors with numbers, the same': ('.a[k:{0}].v>1', TINY_KEYS),
     'selectors with integers of 240 digits': (
         either(8, f".a[k:'{HUGE}@'] = 1"),
         message('t', {'a': [{'k': 1}] * 8000}),

@@ -80,6 +80,7 @@ LOADS = {
     '50-selectors': Load(batch, selectors()),
     '50-selectors-x10': Load(partial(batch, n=1500), selectors(step=30)),
     '50-numeric': Load(partial(batch, has_numeric_keys=True), selectors(''), readers=ENGINES),
+    'text-on-numbers': Load(partial(batch, digits=17), ['.readings[v:none].n=x'], readers=ENGINES),
     '50-in-object': Load(partial(batch, is_object=True), selectors(), readers=ENGINES),
     'get-10': Load(batch, ['get:' + ','.join(f'.readings[n:sensor-{15 * i}].v' for i in range(10))], readers=()),
     'floats': sparkplug(100, is_double=False),

@@ -21,6 +21,8 @@ struct sf_indexed_container {
     struct sf_text key; /* points into the selector's path */
     const struct sf_indexed_item *items;
     size_t n_items;
+    /* Numbers are hashed by value, not by text. That can be slow, so only a selector with a number does it. */
+    bool has_numbers;
     bool has_repeated_key;
 };
 

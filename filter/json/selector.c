@@ -68,11 +68,11 @@ struct sf_selector sf_selector_of(const struct sf_step *step) {
 /* Whether a key's value is equal as in kv: the same string, or a number of JSON with the same value. */
 static inline bool fits(const struct search *search, struct sf_text key, uint32_t *hash_out) {
     const struct sf_selector *selector = search->selector;
-    if (sf_json_is_number(key.data)) {
+    if (selector->number.is_number && sf_json_is_number(key.data)) {
         const struct sf_key_number number = number_of(key);
         if (number.is_number) { /* 1e999 is not */
             *hash_out = number.hash;
-            return selector->number.is_number && are_equal(&number, &selector->number);
+            return are_equal(&number, &selector->number);
         }
     }
     const struct sf_text text = sf_json_value_text(search->json, key.data, key.data + key.bytes);
@@ -145,6 +145,7 @@ static void try_all(struct search *search, const char *at) {
             .key = search->selector->step.name,
             .items = &index->items[index->n_items],
             .n_items = n,
+            .has_numbers = search->selector->number.is_number,
             .has_repeated_key = search->has_repeated_key,
         };
         index->n_items += n;
@@ -169,11 +170,12 @@ static void try_candidates(struct search *search, const struct sf_indexed_contai
     search->selection.end = container->text.data + container->text.bytes;
 }
 
-static const struct sf_indexed_container *find_indexed(const struct sf_key_index *index,
-                                                       const char *at, struct sf_text key) {
+static const struct sf_indexed_container *
+find_indexed(const struct sf_key_index *index, const char *at, const struct sf_selector *selector) {
     for (size_t i = 0; index != NULL && i < index->n_containers; i++) {
         const struct sf_indexed_container *container = &index->containers[i];
-        if (container->text.data == at && sf_text_equal(container->key, key)) {
+        if (container->text.data == at && container->has_numbers == selector->number.is_number &&
+            sf_text_equal(container->key, selector->step.name)) {
             return container;
         }
     }
@@ -186,8 +188,7 @@ struct sf_selection sf_select(const struct sf_json *json, const char *at,
         return (struct sf_selection){.end = sf_json_skip_value(at)};
     }
     struct search search = {.json = json, .selector = selector};
-    const struct sf_indexed_container *container =
-        find_indexed(json->keys, at, selector->step.name);
+    const struct sf_indexed_container *container = find_indexed(json->keys, at, selector);
     if (container != NULL) {
         try_candidates(&search, container);
     } else {
