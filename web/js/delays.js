@@ -9,7 +9,7 @@ const MAX_OFFERED_FIELDS = 16;
 
 const DELAYS = [
     {
-        effect: 'hide a short leak or smoke alarm',
+        effect: 'hide a short alarm',
         preventedBy: /^only:/,
         remedy: 'only:',
         label: 'Name what may wait …',
