@@ -6,12 +6,12 @@ import json
 import os
 import shutil
 import subprocess
-import time
 
 from brokers import reserve_port
 
 PROGRAMS = ['chromium', 'chromedriver']
 DEADLINE_S = 90  # only a failure waits for it
+MAX_AIMS = 5
 
 # Without the background services, which look for hosts on the internet, and without /dev/shm, which is small in containers.
 ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disable-quic', '--no-first-run',
@@ -33,16 +33,23 @@ CLICKABLE_POINT = '''(element => {
     };
     return element && (point() || (element.scrollIntoView({block: 'center'}), point()));
 })'''
-# The page can move between aiming and clicking. Such a click must reach no other element, and leaves `hasMissed` true.
+# The page can move between aiming and clicking. Such a click reaches no other element, and `endAim` says 'moved'.
+# A click is 'lost' if its element stays in place without getting it, or is replaced while it is pressed.
 AIM = '''(element => {
     const point = %s(element), aiming = new AbortController();
-    if (!point) return false;
-    window.endAim = () => aiming.abort();
-    window.hasMissed = true;
+    if (!point || element.disabled) return false;
+    let outcome = 'lost';
+    window.endAim = () => (aiming.abort(), outcome);
     for (const type of ['pointerdown', 'mousedown', 'click'])
         addEventListener(type, event => {
-            if (!element.contains(event.target)) event.preventDefault(), event.stopPropagation();
-            else if (type == 'click') hasMissed = false, endAim();
+            if (!element.contains(event.target)) {
+                event.preventDefault();
+                event.stopPropagation();
+                if (type == 'pointerdown' || element.isConnected) outcome = 'moved';
+            } else if (type == 'click') {
+                outcome = 'clicked';
+                endAim();
+            }
         }, {capture: true, signal: aiming.signal});
     return point;
 })''' % CLICKABLE_POINT
@@ -127,15 +134,16 @@ class Browser:
         self.command('Input.dispatchMouseEvent', type='mouseMoved', **self.wait(f'{CLICKABLE_POINT}({element})'))
 
     def click_on(self, element):
-        deadline = time.monotonic() + DEADLINE_S
-        while time.monotonic() < deadline:
+        for _ in range(MAX_AIMS):
             point = self.wait(f'{AIM}({element})')
             self.command('Input.dispatchMouseEvent', type='mouseMoved', **point)
             for kind in ('mousePressed', 'mouseReleased'):
                 self.command('Input.dispatchMouseEvent', type=kind, button='left', clickCount=1, **point)
-            if not self.run('window.endAim?.(); return window.hasMissed'):
+            outcome = self.run('return window.endAim?.()')  # None: the click has opened another page
+            assert outcome != 'lost', f'{element} has lost a click'
+            if outcome != 'moved':
                 return
-        raise AssertionError(f'{element} takes no click')
+        raise AssertionError(f'{element} keeps moving')
 
     def click(self, selector):
         self.click_on(f'document.querySelector({json.dumps(selector)})')
