@@ -18,7 +18,7 @@ foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'offline
             'TEST_PLUGINS_DIR': meson.project_build_root() / 'tests/broker/plugins',
             'PYTHONPATH': meson.project_source_root() / 'tests/last_release',
         },
-        suite: name == 'versions' ? ['broker', 'extra'] : 'broker',
+        suite: name in ['turns', 'versions'] ? ['broker', 'extra'] : 'broker',
         protocol: 'tap',
         depends: broker_test_depends + [scarce_memory],
         timeout: 300,
