@@ -44,7 +44,8 @@ def test_filter_while_typing():
     says('#summary', 'Without a filter everything is delivered.')
     browser.type_keys('#filter', 'größe=>5')
     says('#summary', 'a second operator')
-    assert browser.run('return document.querySelector("#underlined mark").textContent') == '>', 'offsets are bytes'
+    # Each key removes the mark, and the summary can still be that of the key before.
+    assert browser.wait('document.querySelector("#underlined mark")?.textContent') == '>', 'offsets are bytes'
     assert browser.run('return document.querySelector("#filter").ariaInvalid') == 'true', 'invalid'
     assert browser.text('#result') + browser.text('#uses-details') == '', 'there is nothing to copy'
     browser.type('#filter', '')
@@ -53,7 +54,7 @@ def test_filter_while_typing():
     browser.type_keys('#filter', "x='1'")
     says('#summary', 'the quotes are part of the value')
     browser.type_keys('#topic', 'a/#/b')
-    browser.type_keys('#filter', 'x=1')
+    browser.type('#filter', 'x=1')
     browser.wait('document.querySelector("#topic").ariaInvalid == "true"')
     assert browser.run('return document.querySelector("#underlined mark")') is None, 'the filter is good'
 

@@ -23,7 +23,8 @@ ARGUMENTS += ['--kiosk', '--disable-site-isolation-trials',
               'WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,WebUIReloadButton']
 # Chromium without its user interface needs much less time still. Not every system has a package of it.
 SHELL = '/usr/lib/chromium/chromium-headless-shell'
-SHELL_ARGUMENTS = ['--single-process', '--no-zygote', '--no-sandbox', '--font-render-hinting=slight']
+SHELL_ARGUMENTS = ['--font-render-hinting=slight']
+ONE_PROCESS = ['--single-process', '--no-zygote']  # faster, but only possible without the sandbox
 
 # ChromeDriver's own clicks and typing send large scripts each time. These make the same checks.
 CLICKABLE_POINT = '''(element => {
@@ -77,7 +78,8 @@ class Browser:
         arguments = ARGUMENTS + ['--no-sandbox'] * (os.geteuid() == 0)
         name, options = 'chrome', {'binary': shutil.which('chromium'), 'args': arguments}
         if os.path.exists(SHELL):
-            name, options = 'chrome-headless-shell', {'binary': SHELL, 'args': ARGUMENTS + SHELL_ARGUMENTS}
+            arguments += SHELL_ARGUMENTS + ONE_PROCESS * ('--no-sandbox' in arguments)
+            name, options = 'chrome-headless-shell', {'binary': SHELL, 'args': arguments}
         session = self.send('POST', '/session', {'capabilities': {'alwaysMatch': {
             'browserName': name,
             'acceptInsecureCerts': True,  # the self-signed one of a test's own broker
