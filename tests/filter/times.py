@@ -105,6 +105,10 @@ def test_age_and_epoch():
     assert len(forms) == 4, forms
 
 
+def test_a_count_with_a_point_keeps_its_last_microsecond():
+    assert verdict('AGE(.t) = -0.000001', '5000000000000001.0', 5 * 10**12) == TRUE
+
+
 def test_quoted_times():
     rng = random.Random(SEED)
     for _ in range(ROUNDS):
