@@ -91,6 +91,7 @@ static void test_random_and_damaged_batches_agree_with_the_references(void) {
         n_long += used > 4096;
     }
     CHECK(n_long > 10, "only %zu are long", n_long);
+    CHECK(list_disagreement("\t\xFF{}", 4) == NULL, "damage that looks like UTF-16");
 }
 
 /* ---- the limits of the index ------------------------------------------------------------------------------------ */

@@ -331,6 +331,10 @@ bool ref_payload_is_unknown(struct ref_text payload, const struct ref_node *node
     struct ref_text value;
     payload = clean(payload);
     struct ref_text start = ref_trim(payload);
+    /* JSON in UTF-16 or UTF-32 begins with these bytes. */
+    while (start.bytes > 0 && memchr("\0\xFE\xFF", start.text[0], 3) != NULL) {
+        start = ref_trim((struct ref_text){start.text + 1, start.bytes - 1});
+    }
     char opening = node->steps->is_index ? '[' : '{';
     return start.bytes > 0 &&
            (start.text[0] == opening ||
