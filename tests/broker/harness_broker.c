@@ -4,7 +4,8 @@
  *
  * A broker's output goes to a file in its folder; inotify says when there is more to read in one of them. A pipe whose
  * other end only the broker holds says when it has ended. */
-#define _XOPEN_SOURCE 700 /* nftw */
+#define _XOPEN_SOURCE   700 /* nftw */
+#define _DEFAULT_SOURCE     /* vfork */
 
 #include "tests/broker/harness.h"
 #include "tests/broker/harness_internal.h"
@@ -48,6 +49,7 @@ struct broker {
 
     char *log; /* as last read */
     size_t log_bytes;
+    size_t log_capacity;
     size_t run_offset;   /* where the log of the present run begins */
     size_t await_offset; /* where broker_await_log goes on */
 };
@@ -215,9 +217,13 @@ const char *broker_log(struct broker *broker) {
     REQUIRE(fd >= 0 && fstat(fd, &status) == 0, "%s: %s", path, strerror(errno));
     /* Only what is new: it grows at the end, and NUL bytes would be a fault of the broker. */
     size_t bytes = (size_t)status.st_size;
-    char *log = realloc(broker->log, bytes + 1);
-    REQUIRE(log != NULL, "out of memory");
-    broker->log = log;
+    if (bytes >= broker->log_capacity) {
+        char *larger = realloc(broker->log, 2 * bytes + 1);
+        REQUIRE(larger != NULL, "out of memory");
+        broker->log = larger;
+        broker->log_capacity = 2 * bytes + 1;
+    }
+    char *log = broker->log;
     while (broker->log_bytes < bytes) {
         ssize_t got =
             pread(fd, log + broker->log_bytes, bytes - broker->log_bytes, (off_t)broker->log_bytes);
@@ -379,14 +385,22 @@ static void make_command(const struct broker *broker, struct command *command) {
     *next = NULL;
 }
 
-/* In the child: become the broker. Allocate nothing here. Another thread of the test may have held a lock of
- * AddressSanitizer's allocator during the fork, and nobody would release it. */
+/* In the child: become the broker. Make only system calls here, because the memory is the test's. */
 static void exec_broker(const struct broker *broker, const struct command *command, int log) {
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* a test that is killed leaves no broker */
     if (chdir(broker->dir) == 0 && dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0) {
         execv(command->words[0], (char *const *)(uintptr_t)command->words);
     }
     _exit(127);
+}
+
+/* A fork would copy the large page tables of AddressSanitizer, and posix_spawn cannot ask for PR_SET_PDEATHSIG. */
+static pid_t spawn_broker(const struct broker *broker, const struct command *command, int log) {
+    pid_t pid = vfork(); /* NOLINT(clang-analyzer-security.insecureAPI.vfork) */
+    if (pid == 0) {
+        exec_broker(broker, command, log); /* NOLINT(clang-analyzer-unix.Vfork) */
+    }
+    return pid;
 }
 
 static int open_log(const struct broker *broker) {
@@ -419,11 +433,8 @@ bool broker_try_run(struct broker *broker) {
     struct command command;
     make_command(broker, &command);
     fflush(NULL);
-    pid_t pid = fork();
-    REQUIRE(pid >= 0, "fork: %s", strerror(errno));
-    if (pid == 0) {
-        exec_broker(broker, &command, log);
-    }
+    pid_t pid = spawn_broker(broker, &command, log);
+    REQUIRE(pid >= 0, "vfork: %s", strerror(errno));
     close(log);
     close(life[1]); /* only the broker holds it now */
     broker->pid = pid;
