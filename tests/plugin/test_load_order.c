@@ -52,7 +52,8 @@ static void test_load_order_sees_plugins_only(void) {
         CHECK((found != NULL) == rows[i].is_plugin, "row %zu, %s: %s", i, rows[i].path,
               found == NULL ? "none" : found);
         if (found != NULL) {
-            const char *name = strstr(rows[i].path, "old") != NULL ? "fake_old.so" : "fake_new.so";
+            const char *name =
+                strstr(rows[i].path, "/fake_old.so") != NULL ? "fake_old.so" : "fake_new.so";
             CHECK(strstr(found, name) != NULL, "row %zu, %s: %s", i, rows[i].path, found);
         }
         dlclose(object);
