@@ -17,7 +17,9 @@ static bool build_modules(void) {
         return false;
     }
     setenv("MOSQUITTO", TEST_BROKER, 1);
-    REQUIRE(system("'" TEST_SOURCE_DIR "/scripts/portable' > /dev/null") == 0, "build the modules");
+    /* Meson's MALLOC_PERTURB_ would slow the compiler. */
+    REQUIRE(system("MALLOC_PERTURB_=0 '" TEST_SOURCE_DIR "/scripts/portable' > /dev/null") == 0,
+            "build the modules");
     return true;
 }
 

@@ -43,7 +43,10 @@ def resolve(commit: str) -> str:
 
 
 def run(*command: str | Path) -> None:
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    environment = os.environ | {'MALLOC_PERTURB_': '0'}  # meson sets it, and it slows the compiler
+    done = subprocess.run(
+        command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
+    )
     if done.returncode != 0:
         raise ChildProcessError(f'{command[0]} has failed:\n{done.stdout[-5000:]}')
 
