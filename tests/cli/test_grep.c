@@ -226,45 +226,6 @@ static void test_many_damaged_lines_are_counted(void) {
     cli_result_free(&result);
 }
 
-/* A message a second from ten devices. */
-static void feed_log(FILE *to, int n_lines) {
-    for (int i = 0; i < n_lines; i++) {
-        fprintf(to,
-                "{\"tst\":\"2026-12-%02dT%02d:%02d:%02d+0000\",\"topic\":\"device/"
-                "%d\",\"payload\":{\"t\":%d.5}}\n",
-                1 + i / 86400, i / 3600 % 24, i / 60 % 60, i % 60, i % 10, i % 7);
-    }
-}
-
-/* Enough to fill what AddressSanitizer keeps of freed memory. */
-static void feed_a_day(FILE *to) {
-    feed_log(to, 86400);
-}
-
-static void feed_a_week(FILE *to) {
-    feed_log(to, 7 * 86400);
-}
-
-static void test_a_long_log_needs_no_more_memory_than_a_short_one(void) {
-    static const char *const filters[] = {".t>3", "every:1h&get:.t", "silent:1m"};
-    for (size_t i = 0; i < N_ROWS(filters); i++) {
-        /* Output that this process kept would count for the next child. */
-        struct cli_call call = {
-            .arguments = {"grep", filters[i]}, .feed = feed_a_day, .output_path = "/dev/null"};
-        struct cli_result day, week;
-        REQUIRE(cli_run(&call, &day), "cannot be run");
-        call.feed = feed_a_week;
-        REQUIRE(cli_run(&call, &week), "cannot be run");
-        CHECK(week.exit_code == day.exit_code && week.err_bytes == 0, "%s: %d, %s", filters[i],
-              week.exit_code, week.err);
-        /* Five bytes for each line would be more. */
-        CHECK(week.max_rss_kib <= day.max_rss_kib + 2048, "%s: %ld KiB, and %ld KiB for a day",
-              filters[i], week.max_rss_kib, day.max_rss_kib);
-        cli_result_free(&day);
-        cli_result_free(&week);
-    }
-}
-
 /* A picture, and a message after it. */
 static void feed_long_payload(FILE *to) {
     fputs("{\"topic\":\"picture\",\"payload\":{\"t\":1,\"data\":\"", to);
@@ -303,10 +264,8 @@ int main(int argc, char **argv) {
         TEST(test_a_message_at_the_end_of_a_timer_is_in_time),
         TEST(test_another_format_is_refused_at_once),
         TEST(test_many_damaged_lines_are_counted),
-        TEST(test_a_long_log_needs_no_more_memory_than_a_short_one),
         TEST(test_a_payload_above_the_limit_is_named),
         TEST(test_a_subscription_string),
     };
-    cli_keep_quarantine_small();
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -18,10 +18,10 @@ foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'offline
             'TEST_PLUGINS_DIR': meson.project_build_root() / 'tests/broker/plugins',
             'PYTHONPATH': meson.project_source_root() / 'tests/last_release',
         },
-        suite: name in ['turns', 'versions'] ? ['broker', 'extra'] : 'broker',
+        suite: name in ['random_restarts', 'turns', 'versions'] ? ['broker', 'extra'] : 'broker',
         protocol: 'tap',
         depends: broker_test_depends + [scarce_memory],
         timeout: 300,
-        priority: name == 'turns' ? 1 : 0,
+        priority: name in ['turns', 'random_turns'] ? 1 : 0,
     )
 endforeach

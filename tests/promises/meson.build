@@ -4,19 +4,14 @@
 #   interruptions   alarms with and without a reconnect, SIGHUP, restart or crash
 #   known_failures  seeds that these two judges reject, with their causes
 
-promises_env = {
-    'MOSQUITTO': broker_path,
-    'MOSQUITTO_PLUGINS': broker_plugin_dir,
-    'TEST_PLUGIN': plugin_module.full_path(),
-    'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
-    'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
+promises_env = python_broker_env + {
     'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules',
     'PYTHONPATH': meson.project_source_root() / 'tests/support',
     'PYTHONDONTWRITEBYTECODE': '1',
 }
 
 foreach name, script : {'promises': 'judge.py', 'interruptions': 'interruptions.py'}
-    test(name, import('python').find_installation('python3'),
+    test(name, python,
         args: files(script),
         env: promises_env,
         suite: name == 'promises' ? ['broker', 'extra'] : 'broker',
@@ -37,7 +32,7 @@ test('known_failures', pytest,
 )
 
 # In this history, access control denies an older alarm of a key that has a newer one. That must cause no repeat.
-test('promises-denied_twice', import('python').find_installation('python3'),
+test('promises-denied_twice', python,
     args: [files('judge.py'), 'access', '--seed', '8812003', '--rounds', '1'],
     env: promises_env,
     suite: 'broker',
