@@ -396,9 +396,9 @@ static void exec_broker(const struct broker *broker, const struct command *comma
 
 /* A fork would copy the large page tables of AddressSanitizer, and posix_spawn cannot ask for PR_SET_PDEATHSIG. */
 static pid_t spawn_broker(const struct broker *broker, const struct command *command, int log) {
-    pid_t pid = vfork(); /* NOLINT(clang-analyzer-security.insecureAPI.vfork) */
+    pid_t pid = vfork();
     if (pid == 0) {
-        exec_broker(broker, command, log); /* NOLINT(clang-analyzer-unix.Vfork) */
+        exec_broker(broker, command, log);
     }
     return pid;
 }

@@ -327,8 +327,8 @@ void __sanitizer_malloc_hook(const volatile void *memory, size_t bytes) { /* NOL
     }
 }
 
-/* In a test with threads, an allocation between fork and exec can hang the broker's start. Only the build with
- * sanitizers detects one. */
+/* Until its exec, the child of vfork has the test's memory, so it must not allocate. Only the build with sanitizers
+ * detects that. */
 static void test_nothing_is_allocated_between_fork_and_exec(void) {
     struct broker *broker = broker_new("%s", "");
     only_allocator = getpid();

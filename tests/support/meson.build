@@ -58,11 +58,11 @@ test_support_lib = static_library('test_support', 'runner.c', 'manual.c', 'proto
     include_directories: root_inc,
     dependencies: cunit_dep,
 )
-# Tests compile in half the time without the optimiser, and link in half the time with gold. The product that they link or
-# load stays optimised.
+# Tests compile in half the time without the optimiser, and link in half the time with gold. Gold prints many warnings
+# with clang's sanitizers. The product's libraries and programs stay optimised.
 test_support_dep = declare_dependency(
     compile_args: ['-O0', '-U_FORTIFY_SOURCE'],
-    link_args: cc.get_supported_link_arguments('-fuse-ld=gold'),
+    link_args: cc.get_id() == 'gcc' ? cc.get_supported_link_arguments('-fuse-ld=gold') : [],
     link_with: test_support_lib,
     include_directories: root_inc,
     dependencies: cunit_dep,
