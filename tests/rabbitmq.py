@@ -123,6 +123,7 @@ class Edge(Broker):
         saving = manual.example('recommended-configuration') + 'persistence_location {folder}/\n'
         super().__init__(options=ANONYMOUS + 'log_type debug\n' + saving + bridge, plugin_options='',
                          listeners='listener {port} 127.0.0.1\n')
+        self.clocks.start()  # the bridge reconnects by its timer
 
     def read_log(self):
         for line in self.process.stdout:

@@ -448,6 +448,14 @@ static void short_session(struct broker *broker, unsigned number, bool keep_it) 
             got);
 }
 
+/* One in each millisecond of the broker's clock, so that the kept ones expire meanwhile. */
+static void short_sessions(struct broker *broker, unsigned first, unsigned end) {
+    for (unsigned i = first; i < end; i++) {
+        short_session(broker, i, i % 2 == 0);
+        broker_pass_time(broker, 1);
+    }
+}
+
 /* Resident memory of the broker. */
 static long resident_kib(struct broker *broker) {
     char path[64];
@@ -501,17 +509,13 @@ static void test_a_burst_after_a_no_local_session_has_expired(void) {
  * own and a line in the state file. What stays is what the broker and the allocator keep. */
 static void test_memory_does_not_grow_with_ended_sessions(void) {
     const unsigned n = test_long() ? 700000 : 2000;
-    /* Expired sessions are found a part at a time, so memory levels off only after a minute or two. */
+    /* Expired sessions are found a part at a time, so memory levels off only after some minutes. */
     const unsigned warm_up = test_long() ? 500000 : 500;
     struct broker *broker = broker_start(PLUGIN PERSISTENT "connection_messages false\n");
     struct client *writer = client_open(broker, "writer");
-    for (unsigned i = 0; i < warm_up; i++) {
-        short_session(broker, i, i % 2 == 0);
-    }
+    short_sessions(broker, 0, warm_up);
     long before_kib = resident_kib(broker);
-    for (unsigned i = warm_up; i < n; i++) {
-        short_session(broker, i, i % 2 == 0);
-    }
+    short_sessions(broker, warm_up, n);
     long after_kib = resident_kib(broker);
     test_note("%u sessions: %ld KiB, then %ld KiB", n, before_kib, after_kib);
     /* A session, its subscription and its filter take more than 1 KiB. Sanitizers keep what was freed. */
