@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "filter/base/decimal.h"
+
 /* ---- from text ------------------------------------------------------------------------------------------------- */
 
 /* The form of the unsigned number at the start of a text. */
@@ -96,6 +98,7 @@ static double to_double(struct sf_text digits, int64_t exponent) {
     enum { MAX_DIGITS = 768 }; /* later digits only matter if they are not all 0 */
     char text[MAX_DIGITS + sizeof "1e-9223372036854775808"];
     size_t n = 0;
+    uint64_t integer = 0; /* of `text`, while it fits */
     bool is_fraction = false;
     bool has_more = false;
     for (size_t i = 0; i < digits.bytes; i++) {
@@ -107,12 +110,14 @@ static double to_double(struct sf_text digits, int64_t exponent) {
             exponent += is_fraction ? 0 : 1;
         } else {
             text[n] = c;
+            integer = integer * 10 + (unsigned)(c - '0');
             n += n > 0 || c != '0' ? 1 : 0;
             exponent -= is_fraction ? 1 : 0;
         }
     }
-    if (n == 0) {
-        return 0.0;
+    double real = 0.0;
+    if (n == 0 || (n <= SF_DECIMAL_DIGITS && sf_decimal_to_double(integer, exponent, &real))) {
+        return real;
     }
     if (has_more) {
         text[n++] = '1';
@@ -156,16 +161,29 @@ static struct sf_number parse_slowly(struct sf_text text) {
     return sf_number_real(negative ? -real : real);
 }
 
-/* The fast way is for most numbers: at most 16 characters, which are digits, with or without a point between them, after
- * an optional minus. So few digits and their power of ten are exact doubles, and one division rounds once. */
+/* Finish a number of over 16 characters, such as an unrounded double or a time in ns. `digits` are all its digits. */
+__attribute__((noinline)) static struct sf_number finish_long(struct sf_text text, uint64_t digits,
+                                                              size_t point) {
+    const bool negative = text.data[0] == '-';
+    double real;
+    if (point < text.bytes &&
+        sf_decimal_to_double(digits, (int64_t)point + 1 - (int64_t)text.bytes, &real)) {
+        return sf_number_real(negative ? -real : real);
+    }
+    if (point == text.bytes && text.bytes <= SF_DECIMAL_DIGITS && digits <= INT64_MAX) {
+        return sf_number_integer(negative ? -(int64_t)digits : (int64_t)digits);
+    }
+    return parse_slowly(text);
+}
+
+/* The fast way is for most numbers: digits, with or without a point between them, after an optional minus. With at most
+ * 16 characters, the digits and their power of ten are exact doubles, and one division rounds once. */
 struct sf_number sf_number_parse(struct sf_text text) {
-    static const double powers[] = {1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
-                                    1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
     const bool rounds_once = FLT_EVAL_METHOD == 0 || FLT_EVAL_METHOD == 1;
     const size_t first = text.bytes > 0 && text.data[0] == '-' ? 1 : 0;
-    int64_t digits = 0;
+    uint64_t digits = 0;
     size_t point = text.bytes;
-    if (text.bytes == first || text.bytes > 16) {
+    if (text.bytes == first || text.bytes > SF_DECIMAL_DIGITS + 1) {
         return parse_slowly(text);
     }
     for (size_t i = first; i < text.bytes; i++) {
@@ -178,11 +196,15 @@ struct sf_number sf_number_parse(struct sf_text text) {
             return parse_slowly(text);
         }
     }
-    digits = first == 1 ? -digits : digits;
-    return point == text.bytes
-               ? sf_number_integer(digits)
-               : (struct sf_number){.kind = SF_NUMBER_REAL,
-                                    .real = (double)digits / powers[text.bytes - point - 1]};
+    if (text.bytes > 16) {
+        return finish_long(text, digits, point);
+    }
+    const int64_t integer = first == 1 ? -(int64_t)digits : (int64_t)digits;
+    if (point == text.bytes) {
+        return sf_number_integer(integer);
+    }
+    const double real = (double)integer / sf_powers_of_ten[text.bytes - point - 1];
+    return (struct sf_number){.kind = SF_NUMBER_REAL, .real = real};
 }
 
 /* ---- integers beyond 64 bits ----------------------------------------------------------------------------------- */

@@ -289,6 +289,63 @@ static void test_the_short_way_rounds_as_strtod_does(void) {
     }
 }
 
+/* Check digits * 10^exponent, written with an exponent, and with a point if that is short. */
+static void check_beside_strtod(uint64_t digits, int exponent) {
+    char text[64];
+    snprintf(text, sizeof text, "%llue%d", (unsigned long long)digits, exponent);
+    const double expected = strtod(text, NULL);
+    check_double(text, expected);
+    if (exponent <= 0 && exponent > -24) {
+        const int n =
+            snprintf(text, sizeof text, "-%0*llu", 1 - exponent, (unsigned long long)digits);
+        char *point = text + n + exponent;
+        memmove(point + 1, point, (size_t)(1 - exponent));
+        *point = '.';
+        check_double(text, -expected);
+    }
+}
+
+/* The numbers of 19 digits around odd * 2^power. */
+static void check_around(uint64_t odd, int power) {
+    char text[64];
+    snprintf(text, sizeof text, "%.18Le", ldexpl((long double)odd, power));
+    char *end;
+    text[1] = text[0]; /* the digits without the point */
+    const uint64_t digits = strtoull(text + 1, &end, 10);
+    const int exponent = (int)strtol(end + 1, NULL, 10) - 18;
+    for (uint64_t near = digits - 3; near <= digits + 3; near++) {
+        check_beside_strtod(near, exponent);
+    }
+}
+
+/* A tie has 54 bits, of which the last is 1. Few ties can be written in 19 digits, but such numbers come close to all. */
+static void test_short_numbers_at_ties_round_as_strtod_does(void) {
+    uint64_t state = test_seed();
+    for (int power = -1074; power < 1024; power++) {
+        check_around(1, power);
+    }
+    for (long round = test_long() ? 2000000 : 10000; round > 0; round--) {
+        const uint64_t odd = test_random(&state) >> 10 | UINT64_C(1) << 53 | 1;
+        check_around(odd, (int)(test_random(&state) % 2046) - 1075);
+        check_around(odd, (int)(test_random(&state) % 14) - 4); /* exact ties */
+        check_around(odd, -(int)(test_random(&state) % 60));
+        check_beside_strtod(test_random(&state) >> test_random(&state) % 56 | 1,
+                            (int)(test_random(&state) % 600) - 320);
+    }
+}
+
+static void test_long_integers_are_exact(void) {
+    for (int64_t integer = INT64_MAX; integer > 0; integer /= 3) {
+        char text[32];
+        snprintf(text, sizeof text, "-%lld", (long long)integer);
+        CHECK(parse(text).kind == SF_NUMBER_INTEGER && parse(text).integer == -integer, "%s", text);
+        CHECK(parse(text + 1).kind == SF_NUMBER_INTEGER && parse(text + 1).integer == integer, "%s",
+              text + 1);
+    }
+    CHECK(parse("9223372036854775808").kind == SF_NUMBER_DIGITS, "%s", "2^63");
+    CHECK(parse("18446744073709551617").kind == SF_NUMBER_DIGITS, "%s", "2^64 + 1");
+}
+
 /* ---- order ----------------------------------------------------------------------------------------------------- */
 
 /* Each row is greater than the one before. Texts in one row are equal. */
@@ -586,6 +643,8 @@ int main(int argc, char **argv) {
         TEST(test_long_texts),
         TEST(test_ties_are_broken_by_digits_far_behind),
         TEST(test_the_short_way_rounds_as_strtod_does),
+        TEST(test_short_numbers_at_ties_round_as_strtod_does),
+        TEST(test_long_integers_are_exact),
         TEST(test_order_is_mathematical),
         TEST(test_next_rank_makes_less_less_or_equal),
         TEST(test_integers_of_any_length_are_in_order),
