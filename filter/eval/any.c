@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/eval/any.h"
 
+#include "filter/eval/condition.h"
 #include "filter/eval/elements.h"
 #include "filter/eval/eval.h"
 
@@ -17,7 +18,17 @@ static struct column open_column(struct sf_message *message, uint32_t slot) {
                            sf_elements_read(message, slot), 0};
 }
 
-/* Elements must come in ascending order, and no value may be skipped. */
+/* Pass over the values of the elements before this one. */
+static void seek(struct column *column, uint32_t element) {
+    const struct sf_elements *list = column->list;
+    uint32_t next = list->n == list->n_elements ? element : column->next;
+    while (next < list->n && list->elements[next] < element) {
+        next++;
+    }
+    column->next = next;
+}
+
+/* Elements must come in ascending order. To leave some out, call `seek`. */
 static inline void load(struct column *column, uint32_t element) {
     const struct sf_elements *list = column->list;
     const uint32_t next = column->next;
@@ -40,6 +51,53 @@ static inline void load_next(struct column *columns, size_t n, uint32_t element)
     }
 }
 
+static void skip_to(struct column *columns, size_t n, uint32_t element) {
+    load_next(columns, n, SF_NO_ELEMENT);
+    for (size_t i = 0; i < n; i++) {
+        seek(&columns[i], element);
+    }
+}
+
+/* ---- the key ---------------------------------------------------------------------------------------------------- */
+
+/* A comparison like .d[*].label = 'person' without which the whole condition is false. Most elements of a long list
+ * differ in it, and need not be loaded. */
+struct key {
+    const struct sf_instruction *equal; /* NULL: there is none */
+    const struct column *column;
+};
+
+/* The outermost group of an ANY is an AND. All conditions after the last inner group belong to it. */
+static struct key find_key(const struct sf_instruction *any, const struct column *columns) {
+    struct key key = {0};
+    for (const struct sf_instruction *ip = any + any->jump - 1;
+         ip > any && ip->opcode != SF_OP_JOIN && ip->opcode != SF_OP_STORE; ip--) {
+        const bool is_needed =
+            (ip->opcode == SF_OP_EQUAL || ip->opcode == SF_OP_EQUAL_LONG) && ip->inverted == 1;
+        for (uint32_t i = 0; is_needed && i < any->n_fields; i++) {
+            if (sf_any_slot(any, i) == ip->slot) {
+                key = (struct key){ip, &columns[i]};
+            }
+        }
+    }
+    return key;
+}
+
+/* How many elements from this one on have another value than the key. An element without a value ends the count. */
+static inline uint32_t count_unequal(struct key key, uint32_t element) {
+    const struct sf_elements *list = key.column->list;
+    const uint32_t first = key.column->next;
+    uint32_t i = first;
+    while (i < list->n && list->elements[i] == element &&
+           !sf_may_be_equal(key.equal, &list->values[i])) {
+        i++;
+        element++;
+    }
+    return i - first;
+}
+
+/* ---- running ---------------------------------------------------------------------------------------------------- */
+
 struct sf_any sf_any_run(const struct sf_instruction *any, struct sf_message *message) {
     struct column columns[SF_MAX_SEARCHES];
     const uint32_t n_columns = any->n_fields;
@@ -55,7 +113,17 @@ struct sf_any sf_any_run(const struct sf_instruction *any, struct sf_message *me
     const uint32_t n = is_cut ? SF_MAX_ELEMENTS : list->n_elements;
     struct sf_any result = {.truth = is_cut || list->lacks_list ? SF_UNKNOWN : SF_FALSE,
                             .element = SF_NO_ELEMENT};
+    const struct key key = find_key(any, columns);
     for (uint32_t element = 0; element < n && result.truth != SF_TRUE; element++) {
+        const uint32_t n_unequal = key.equal == NULL ? 0 : count_unequal(key, element);
+        if (n_unequal > 0) {
+            result.has_false = !is_cut;
+            element += n_unequal;
+            if (element >= n) {
+                break;
+            }
+            skip_to(columns, n_columns, element);
+        }
         load_next(columns, n_columns, element);
         const enum sf_truth own = sf_run_fast(any + 1, message);
         if (own == SF_FALSE) {
@@ -72,9 +140,7 @@ struct sf_any sf_any_run(const struct sf_instruction *any, struct sf_message *me
 void sf_any_load(const struct sf_instruction *any, struct sf_message *message, uint32_t element) {
     for (uint32_t i = 0; i < any->n_fields; i++) {
         struct column column = open_column(message, sf_any_slot(any, i));
-        while (column.next < column.list->n && column.list->elements[column.next] < element) {
-            column.next++;
-        }
+        seek(&column, element);
         load(&column, element);
     }
 }

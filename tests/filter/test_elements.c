@@ -351,6 +351,9 @@ static void test_any_tests_the_first_256_elements(void) {
     CHECK(evaluate_long("sql:ANY(.z[*] = 6)", 256, "0") == SF_FALSE, "%s", "none of 256");
     CHECK(evaluate_long("sql:ANY(.z[*] = 5)", 257, "0") == SF_UNKNOWN, "%s", "one more");
     CHECK(evaluate_long("sql:ANY(.z[*] = 5)", 257, "null") == SF_UNKNOWN, "%s", "null counts");
+    CHECK(evaluate_long("sql:ANY(.z[*] = '5')", 256, "0") == SF_TRUE, "%s", "a text, the last");
+    CHECK(evaluate_long("sql:ANY(.z[*] = '5')", 257, "0") == SF_UNKNOWN, "%s", "a text, beyond");
+    CHECK(evaluate_long("sql:ANY(.z[*] = '5')", 257, "null") == SF_UNKNOWN, "%s", "after nulls");
 }
 
 /* `reason` is a part of the error. NULL: the expression is accepted. */

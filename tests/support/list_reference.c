@@ -29,6 +29,16 @@ static const char *const expressions[] = {
     "sql:.a[*].\"q\"\"\" > 3",
     "sql:.a[*][a:7].b > 3",
     "sql:.a[*].b[1] > 3",
+    "sql:.a[*].b.a = 'x'",
+    "sql:ANY(.a[*].a = 'x' AND .a[*].b > 3)",
+    "sql:ANY(.a[*].b = 'null' AND .a[*].a > 3)",
+    "sql:ANY(.a[*].a = '1800000000000' AND .a[*].b IS NULL)",
+    "sql:ANY(.a[*].a <> 'x' AND .a[*].b + 1 > 3)",
+    "sql:ANY(.a[*].a = 'x' OR .a[*].b > 3)",
+    "sql:ANY(NOT (.a[*].a = 'x' AND .a[*].b > 3))",
+    "sql:ANY((.a[*].a = 'x') IS NULL AND .a[*].b > 3)",
+    "sql:ANY(.a[*].b = '7' AND (.a[*].a = 'x' OR .a[*].a > 3))",
+    "sql:ANY(.a[*][*] = 'x')",
 };
 enum { N_FILTERS = sizeof expressions / sizeof expressions[0] };
 
