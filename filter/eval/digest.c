@@ -92,7 +92,7 @@ static uint64_t path_of_member(struct digest *digest, uint64_t object, struct sf
 /* Add the value at `at`. Returns its end. Recursive, at most SF_JSON_MAX_DEPTH deep. */
 static const char *add_values(struct digest *digest, const char *at, uint64_t path) {
     if (!sf_json_is_container(at)) {
-        const char *end = sf_json_skip_value(at);
+        const char *end = sf_json_skip_value(digest->json, at);
         digest->sum += hash(digest, path, *at == 'n' ? OF_NULL : OF_VALUE,
                             sf_json_value_text(digest->json, at, end));
         return end;
@@ -102,7 +102,7 @@ static const char *add_values(struct digest *digest, const char *at, uint64_t pa
     digest->sum += inside;
     while (sf_json_next(digest->json, &item)) {
         if (is_ignored(digest, item.at)) {
-            item.at = sf_json_skip_value(item.at);
+            item.at = sf_json_skip_value(digest->json, item.at);
         } else {
             item.at =
                 add_values(digest, item.at,
@@ -141,7 +141,7 @@ uint64_t sf_digest_values(struct sf_message *message, const uint64_t key[2],
 /* Add the paths of the members in the value at `at`. Returns its end. Recursive like add_values. */
 static const char *add_paths(struct digest *digest, const char *at, uint64_t path) {
     if (!sf_json_is_container(at)) {
-        return sf_json_skip_value(at);
+        return sf_json_skip_value(digest->json, at);
     }
     struct sf_json_cursor item = sf_json_enter(at);
     while (sf_json_next(digest->json, &item)) {

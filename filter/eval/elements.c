@@ -76,19 +76,6 @@ static void count_element(struct walk *walk) {
     walk->out->n_elements++;
 }
 
-/* A member repeats the name of an earlier one. Forget what was collected in that one. */
-static void take_back(struct walk *walk, const struct sf_elements *before) {
-    struct sf_elements *out = walk->out;
-    walk->last.data = NULL;
-    out->is_repeated = true;
-    out->n = before->n;
-    out->n_elements = before->n_elements;
-    out->is_cut = before->is_cut;
-    out->lacks_list = before->lacks_list;
-    out->has_absent = before->has_absent;
-    out->has_null = before->has_null;
-}
-
 static const char *collect(struct walk *walk, const char *at, const struct sf_step *step);
 
 /* Collect what is in each element of the list at `at`. Returns its end. */
@@ -106,28 +93,32 @@ static const char *collect_elements(struct walk *walk, const char *at, const str
     return at + 1;
 }
 
-/* Collect what is in one member or element of the container at `at`. Returns the end of the container. If several
- * members have this name, only the last one counts. */
-static const char *collect_one(struct walk *walk, const char *at, const struct sf_step *step) {
-    const struct sf_elements before = *walk->out;
-    bool is_found = false;
+/* Collect what is in one element of the list at `at`. Returns the end of the list. */
+static const char *collect_element(struct walk *walk, const char *at, const struct sf_step *step) {
     struct sf_json_cursor item = sf_json_enter(at);
-    for (uint32_t i = 0; sf_json_next(walk->json, &item); i++) {
-        bool is_here = item.is_object ? sf_json_has_name(&item, step) : i == step->index;
-        if (!is_here) {
-            item.at = sf_json_skip_value(item.at);
-            continue;
-        }
-        if (is_found) {
-            take_back(walk, &before);
-        }
-        is_found = true;
-        item.at = collect(walk, item.at, step + 1);
+    uint32_t n = 0;
+    for (; sf_json_next(walk->json, &item); n++) {
+        item.at = n == step->index ? collect(walk, item.at, step + 1)
+                                   : sf_json_skip_value(walk->json, item.at);
     }
-    if (!is_found) {
+    if (n <= step->index) {
         add_absent(walk, step);
     }
     return item.at;
+}
+
+/* Collect what is in one member of the object at `at`. Returns the end of the object. */
+static const char *collect_member(struct walk *walk, const char *at, const struct sf_step *step) {
+    const struct sf_json_member member = sf_json_find_member(walk->json, at, step);
+    walk->out->is_repeated |= member.is_repeated;
+    if (member.value.data == NULL) {
+        add_absent(walk, step);
+    } else if (step + 1 == walk->end) {
+        add_value(walk, member.value.data, member.value.data + member.value.bytes);
+    } else {
+        (void)collect(walk, member.value.data, step + 1);
+    }
+    return sf_json_skip_object(walk->json, at);
 }
 
 /* Collect what is in the element that a selector chooses from the value at `at`. Returns the end of that value. */
@@ -148,7 +139,7 @@ static const char *collect_selected(struct walk *walk, const char *at, const str
  * at most SF_MAX_STEPS steps. */
 static const char *collect(struct walk *walk, const char *at, const struct sf_step *step) {
     if (step == walk->end) {
-        const char *end = sf_json_skip_value(at);
+        const char *end = sf_json_skip_value(walk->json, at);
         add_value(walk, at, end);
         return end;
     }
@@ -159,10 +150,13 @@ static const char *collect(struct walk *walk, const char *at, const struct sf_st
     if (*at != (is_member ? '{' : '[')) {
         add_absent(walk, step);
         walk->out->has_null |= *at == 'n';
-        return sf_json_skip_value(at);
+        return sf_json_skip_value(walk->json, at);
+    }
+    if (is_member) {
+        return collect_member(walk, at, step);
     }
     return step->type == SF_STEP_ANY ? collect_elements(walk, at, step)
-                                     : collect_one(walk, at, step);
+                                     : collect_element(walk, at, step);
 }
 
 /* Collect the values at `path` in the value at `at`. The path is parsed once for all elements. */

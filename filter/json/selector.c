@@ -81,24 +81,15 @@ static inline bool fits(const struct search *search, struct sf_text key, uint32_
            sf_equals_doubled(text, selector->step.value, '\'');
 }
 
-/* Move to the end of an item. Returns the value of its key as it is in the document. Without data: it has none. */
-static inline struct sf_text read_key(struct search *search, struct sf_json_cursor *item) {
-    struct sf_text key = {0};
-    if (*item->at != '{') {
-        item->at = sf_json_skip_value(item->at);
-        return key;
+/* The value of an item's key as it is in the document. Without data: it has none. */
+static inline struct sf_text read_key(struct search *search, const char *item) {
+    if (*item != '{') {
+        return (struct sf_text){0};
     }
-    struct sf_json_cursor member = sf_json_enter(item->at);
-    while (sf_json_next(search->json, &member)) {
-        const char *end = sf_json_skip_value(member.at);
-        if (sf_json_has_name(&member, &search->selector->step)) {
-            search->has_repeated_key |= key.data != NULL;
-            key = (struct sf_text){member.at, (size_t)(end - member.at)};
-        }
-        member.at = end;
-    }
-    item->at = member.at;
-    return key;
+    const struct sf_json_member key =
+        sf_json_find_member(search->json, item, &search->selector->step);
+    search->has_repeated_key |= key.is_repeated;
+    return key.value;
 }
 
 /* Read the next item, and choose it if it fits. False: the container has ended. */
@@ -110,7 +101,8 @@ static bool try_next(struct search *search, struct sf_json_cursor *item,
     }
     out->name_hash = hash_text(item->name);
     const char *start = item->at;
-    const struct sf_text key = read_key(search, item);
+    item->at = sf_json_skip_value(search->json, start);
+    const struct sf_text key = read_key(search, start);
     if (key.data != NULL && fits(search, key, &out->key_hash)) {
         search->selection.has_several = search->selection.element != NULL;
         search->selection.element = start;
@@ -185,7 +177,7 @@ find_indexed(const struct sf_key_index *index, const char *at, const struct sf_s
 struct sf_selection sf_select(const struct sf_json *json, const char *at,
                               const struct sf_selector *selector) {
     if (!sf_json_is_container(at)) {
-        return (struct sf_selection){.end = sf_json_skip_value(at)};
+        return (struct sf_selection){.end = sf_json_skip_value(json, at)};
     }
     struct search search = {.json = json, .selector = selector};
     const struct sf_indexed_container *container = find_indexed(json->keys, at, selector);
