@@ -145,6 +145,25 @@ def mixed_batch(r: Random) -> bytes:
     return encode({'readings': readings, 'load': r.randrange(101)})
 
 
+def nested_batch(r: Random, n: int = 25, indent: int | None = None) -> bytes:
+    """Each reading has objects and lists inside. 25 of them have 10 KB."""
+
+    def channel(name: str) -> object:
+        return {'name': name, 'range': {'min': 0, 'max': 100}, 'last': [real(r) for _ in range(3)]}
+
+    readings = [
+        {
+            'n': f'sensor-{i}',
+            'device': {'model': 'TH-20', 'firmware': {'version': '2.4.1', 'built': timestamp(r)}},
+            'channels': [channel(name) for name in ('supply', 'return', 'room')],
+            'v': real(r),
+            'status': {'code': 0, 'since': timestamp(r)},
+        }
+        for i in range(n)
+    ]
+    return encode({'gateway': 'gw-7', 'readings': readings, 'load': r.randrange(101)}, indent)
+
+
 def metrics(r: Random, n: int = 100, is_double: bool = False, is_birth: bool = False) -> bytes:
     """Sparkplug B. Floats have two decimals. Doubles are unrounded, as after scaling a raw reading."""
     payload = field(1, NOW_MS)

@@ -18,7 +18,7 @@ from pathlib import Path
 from random import Random
 from statistics import mean
 
-from devices import WORDS, batch, escaped_batch, frigate, metrics, mixed_batch, ttn, zigbee
+from devices import WORDS, batch, escaped_batch, frigate, metrics, mixed_batch, nested_batch, ttn, zigbee
 from rig import ROOT, Mosquitto, prepare, publication
 from sparkplug import FORMATS
 
@@ -33,6 +33,7 @@ class Load:
     filters: list[str]  # one for each subscriber
     birth: bytes = b''  # of Sparkplug
     readers: Sequence[str] = ('engine', 'old engine', 'dom', 'on-demand')  # those that understand it
+    for_simdjson: Sequence[str] = ()  # filters with the same verdicts, if it does not understand `filters`
 
     def payloads(self, total_bytes: int) -> list[bytes]:
         r = Random(1)
@@ -48,6 +49,12 @@ class Load:
 
 def selectors(prefix: str = 'sensor-', step: int = 3) -> list[str]:
     return [f'.readings[n:{prefix}{step * i + 1}].v>99' for i in range(50)]
+
+
+def same_element(make: Callable[[Random], bytes], sensors: Sequence[int]) -> Load:
+    """ANY. Each name is there once, so a selector finds the same."""
+    filters = [f"sql:ANY(.readings[*].n = 'sensor-{i}' AND .readings[*].v > 99)" for i in sensors]
+    return Load(make, filters, for_simdjson=[f'.readings[n:sensor-{i}].v>99' for i in sensors])
 
 
 def sparkplug(n: int, is_double: bool) -> Load:
@@ -76,6 +83,14 @@ LOADS = {
     'any-x10': Load(partial(batch, n=1500), ANY, readers=ENGINES),
     'any-unrounded': Load(partial(batch, digits=17), ANY),
     'selector': Load(batch, ['.readings[n:sensor-75].v>90']),
+    'same-element': same_element(batch, [75]),
+    'nested-path': Load(nested_batch, PATH),
+    'nested-any': Load(nested_batch, ANY),
+    'nested-pretty': Load(partial(nested_batch, n=8, indent=4), ANY),
+    'nested-selector': Load(nested_batch, ['.readings[n:sensor-12].v>90']),
+    'nested-same': same_element(nested_batch, [12]),
+    'nested-same-x10': same_element(partial(nested_batch, n=250), [120]),
+    '50-same-element': same_element(batch, range(0, 150, 3)),
     '50-equal': Load(batch, ['.readings[n:sensor-1].v>100'] * 50, readers=ENGINES),  # delivers nothing
     '50-selectors': Load(batch, selectors()),
     '50-selectors-x10': Load(partial(batch, n=1500), selectors(step=30)),
@@ -136,7 +151,8 @@ def prepare_rounds(stack: ExitStack, load: Load, arguments: argparse.Namespace) 
         rounds[column] = partial(publish, load.start(stack, [arguments.mosquitto], plugin), payloads)
     for column, command in find_readers(arguments).items():
         if column in load.readers:
-            rounds[column] = partial(read, command + load.filters, payloads)
+            filters = load.for_simdjson if load.for_simdjson and column not in ENGINES else load.filters
+            rounds[column] = partial(read, [*command, *filters], payloads)
     matches = {column: run()[1] for column, run in rounds.items()}
     assert len(set(matches.values())) == 1, f'{load.filters[0]}: {matches}'
     one_in = round(len(payloads) * len(load.filters) / matches['broker']) if matches['broker'] else 10**9
