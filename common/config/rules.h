@@ -29,6 +29,14 @@ enum { RULES_ERROR_BYTES = 400, RULES_MAX = 10000, RULE_NAME_BYTES = 256 /* 64 c
 #define PROPERTY_PUBLISHER_USER "publisher_user"
 #define PROPERTY_RECEIVED       "received"
 
+/* The kinds of notes on a rule, in the order in which they are shown. */
+enum rule_note_kind {
+    RULE_NOTE_WARNING,   /* a mistake may let the rule allow or deny too much */
+    RULE_NOTE_PLAIN,     /* not a warning */
+    RULE_NOTE_PUBLISHER, /* a warning that plugin_opt_publisher is off */
+    RULE_NOTE_KINDS,
+};
+
 struct rule {
     json_t *source;          /* as the operator wrote it */
     const char *name;        /* can be a level of a topic */
@@ -38,9 +46,7 @@ struct rule {
     bool read_needs_payload;
     bool write_needs_payload;
     bool write_needs_username;
-    json_t *notes;     /* for its author: a list of sentences (rule_lint.h) */
-    size_t n_constant; /* this many notes at the start warn of a condition that is constant by mistake */
-    size_t n_warnings; /* this many notes at the end warn that plugin_opt_publisher is off */
+    json_t *notes[RULE_NOTE_KINDS]; /* for its author: a list of sentences for each kind (rule_lint.h) */
 };
 
 /* The rules of one file. They never change; if the file changes, it is read into a new struct. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/rule_list.h"
 
+#include "common/config/rule_lint.h"
 #include "common/config/rule_readers.h"
 #include "common/util/clock.h"
 #include "plugin/admin/search.h"
@@ -67,10 +68,12 @@ static bool add_row(struct json_text *rows, const struct permissions *permission
     if (query->username != NULL || query->clientid != NULL) {
         json_text_add_characters(rows, hides(permissions->rules, rule, query) ? ",\"hides\":true" : ",\"hides\":false");
     }
-    if (json_array_size(rule->notes) > 0) {
+    json_t *notes = rule_lint_texts(rule);
+    if (json_array_size(notes) > 0) {
         json_text_add_characters(rows, ",\"notes\":");
-        json_text_add(rows, rule->notes, JSON_COMPACT);
+        json_text_add(rows, notes, JSON_COMPACT);
     }
+    json_decref(notes);
     json_text_add_characters(rows, denials->has_judged ? ",\"judged\":true" : ",\"judged\":false");
     json_text_add_characters(rows, ",\"deniedReads\":");
     json_text_add_number(rows, denials->read.count);

@@ -111,10 +111,12 @@ static const char *notes_of(const struct rules *rules) {
     static char notes[2048];
     size_t used = 0;
     notes[0] = '\0';
-    for (size_t i = 0; i < json_array_size(rules->list[0].notes); i++) {
+    json_t *texts = rule_lint_texts(&rules->list[0]);
+    for (size_t i = 0; i < json_array_size(texts); i++) {
         used += (size_t)snprintf(notes + used, sizeof notes - used, "%s\n",
-                                 json_string_value(json_array_get(rules->list[0].notes, i)));
+                                 json_string_value(json_array_get(texts, i)));
     }
+    json_decref(texts);
     return notes;
 }
 
@@ -139,7 +141,7 @@ static void test_notes_about_topics(void) {
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         struct rules *rules = rule_for(rows[i].topic);
-        CHECK(json_array_size(rules->list[0].notes) == 1 &&
+        CHECK(json_array_size(rules->list[0].notes[RULE_NOTE_PLAIN]) == 1 &&
                   strstr(notes_of(rules), rows[i].note) != NULL,
               "%s: %s", rows[i].topic, notes_of(rules));
         rules_free(rules);
@@ -251,7 +253,8 @@ static void test_rules_and_the_setting_publisher(void) {
         const char *notes = notes_of(rules);
         CHECK(rows[i].note[0] == '\0' ? notes[0] == '\0' : strstr(notes, rows[i].note) != NULL,
               "%s: %s", text, notes);
-        CHECK(rules->list[0].n_warnings == rows[i].n_warnings, "%s", text);
+        CHECK(json_array_size(rules->list[0].notes[RULE_NOTE_PUBLISHER]) == rows[i].n_warnings,
+              "%s", text);
         rules_free(rules);
     }
 }
