@@ -9,16 +9,12 @@
 
 #include "common/config/settings.h"
 #include "filter/subfilter.h"
+#include "plugin/report/detectors.h"
 #include "plugin/report/note_queue.h"
 
-struct mosquitto_evt_acl_check;
-struct subscription;
-struct subscriptions;
+enum { SLIPS_NEWCOMERS = 32 };
 
-/* SLIPS_WATCHED: slips_watch looks at this many copies that a new filter holds back because of a missing value. */
-enum { SLIPS_WATCHED = 30, SLIPS_NEWCOMERS = 32 };
-
-/* A new subscription that has got nothing yet. Each TICK checks the counters of one, because slips_watch is not called
+/* A new subscription that has got nothing yet. Each TICK checks the counters of one, because no detector runs
  * if no message comes, or if the filter's guard (host.h) excludes all of them. */
 struct newcomer {
     char *client;     /* owned, like `text`; NULL: no newcomer */
@@ -35,9 +31,10 @@ struct slips_watch {
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;
     unsigned looked_at;
-    size_t work;      /* bytes of payloads since the last TICK, about */
-    size_t fit_work;  /* the same for sf_filter_fit, which also examines right filters and must not crowd out notes */
-    size_t size_work; /* the same for parsing the filters that hold back a long payload */
+    /* Work since the last TICK, about in bytes read. Detectors also examine right filters. Each has a limit of its own,
+     * so that this crowds out neither notes nor the other detectors. */
+    size_t work[N_DETECTORS];
+    size_t note_work;
 };
 
 /* A subscription has been made. */
@@ -48,49 +45,23 @@ void slips_watch_tick(struct slips_watch *watch);
 
 void slips_watch_deinit(struct slips_watch *watch);
 
-/* Add a note that get: of this subscription has affected a copy for another subscription of the client: the copy had
+/* Add a note, once, that get: of this subscription has affected a copy for another subscription of the client: the copy had
  * only the value (`has_value`), or was held back because the value is missing. It can be called in the middle of a
  * delivery. */
-void slips_note_value(struct slips_watch *watch, const struct subscription *subscription, bool has_value);
+void slips_note_value(struct slips_watch *watch, struct subscription *subscription, bool has_value);
 
-/* The filter of a subscription, whose `watched` is not 0, has held back a message because a value is missing. After the first
- * such message the client learns why. If the payload has the field that was probably meant, everybody does: at once for a
- * User Property, and after twenty messages for any field. It can be called in the middle of a delivery. */
-void slips_watch(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
-                 const struct mosquitto_evt_acl_check *check);
+/* Whether slips_watch_copy needs this copy. */
+static inline bool slips_watch_wants(const struct subscription *subscription, enum sf_truth truth, bool is_delivered) {
+    return (subscription->watch.pending & detectors_for(truth, is_delivered)) != 0;
+}
 
-/* The filter of a subscription that `is_examined` has given `truth`. If it compares a list as one text, or has [*] on an
- * object, add a note: at once if the message matches, otherwise after twenty messages. The first message that has all
- * fields in the right forms ends that search. For key-value, this also calls slips_watch_operands.
- *
- * A guard (host.h) hides copies from this function, but not those of the first member that compares a field. The work
- * between two TICKs is limited. It can be called in the middle of a delivery. */
-void slips_examine(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
-                   const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
+/* Whether a guard (host.h) may hold back copies for which the filter is unknown, without slips_watch_copy. */
+static inline bool slips_watch_may_skip_unknown(const struct subscription *subscription) {
+    return !detector_runs(subscription, DETECT_MISSING);
+}
 
-/* Add the note of sf_filter_write_operand_note, once. Call this if the filter is unknown for a message, and
- * `operand_checks` is not 0. It can be called in the middle of a delivery. */
-void slips_watch_operands(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
-                          const struct mosquitto_evt_acl_check *check);
-
-/* The filter of a subscription that `watches_selector` has run. If several elements fit a [key:value], add a note. That
- * ends the watch, and so do a thousand messages. It can be called in the middle of a delivery. */
-void slips_watch_selector(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message);
-
-/* The filter of a subscription is unknown for a message. If max_payload_bytes is the cause, tell the operator, and set
- * `told_size`. It can be called in the middle of a delivery. */
-void slips_note_size(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
-                     const struct mosquitto_evt_acl_check *check);
-
-/* A filter with delivery options has given `truth`, and `per_found` is not PER_LINT_ALL. Add a note if enough messages have
- * lacked a field of per:, and none has had it. It can be called in the middle of a delivery. */
-void slips_watch_per(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
-                     const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
-
-/* The filter of a subscription delivers its first message. Add a note if it matched only because of the form of a
- * value, as a list does in .tags!=a: then all other messages will match too. It can be called in the middle of a
- * delivery. */
-void slips_first_delivery(struct slips_watch *watch, const struct subscription *subscription,
-                          struct sf_message *message, const struct mosquitto_evt_acl_check *check);
+/* Run the subscription's detectors, which may add notes. The work between two TICKs is limited. It can be called in the
+ * middle of a delivery. */
+void slips_watch_copy(struct slips_watch *watch, const struct watched_copy *copy);
 
 #endif

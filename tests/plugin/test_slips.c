@@ -2,6 +2,7 @@
  *
  * slips_watch: many new subscriptions do not make a message costly. The notes themselves are tested in
  * tests/broker/test_notes.c. */
+#include "plugin/broker/broker.h"
 #include "plugin/report/slips_watch.h"
 #include "plugin/store/subscriptions.h"
 #include "tests/support/runner.h"
@@ -15,13 +16,12 @@ enum { N_SUBSCRIPTIONS = 1000 };
 static unsigned examine_all(struct slips_watch *watch, struct subscription *all,
                             struct sf_message *message) {
     const enum sf_truth truth = sf_eval(all->terms.filter, message);
+    const struct mosquitto_evt_acl_check check = {0};
     unsigned n = 0;
     for (struct subscription *s = all; s < all + N_SUBSCRIPTIONS; s++) {
-        const unsigned before = s->n_examined;
-        if (s->is_examined) {
-            slips_examine(watch, s, message, NULL, truth);
-        }
-        n += s->n_examined - before;
+        const unsigned before = s->watch.n_examined;
+        slips_watch_copy(watch, &(struct watched_copy){s, message, &check, truth});
+        n += s->watch.n_examined - before;
     }
     return n;
 }
@@ -39,8 +39,7 @@ static void check_examined(const char *expression, const char *payload, unsigned
     struct sf_message *message = sf_message_new(schema);
     REQUIRE(message != NULL && sf_message_set_payload(message, payload, strlen(payload)), "memory");
     for (size_t i = 0; i < N_SUBSCRIPTIONS; i++) {
-        all[i] =
-            (struct subscription){.terms.filter = filter, .is_examined = true, .awaits_fit = true};
+        all[i] = (struct subscription){.terms.filter = filter, .watch.pending = 1 << DETECT_FIT};
     }
     for (int tick = 0; tick < 2; tick++) {
         const unsigned n = examine_all(&watch, all, message);

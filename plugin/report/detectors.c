@@ -1,0 +1,416 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/detectors.h"
+
+#include "common/dryrun/per_lint.h"
+#include "common/dryrun/property_lint.h"
+#include "filter/host.h"
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/broker/user_property.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    ENOUGH = 20,          /* messages without a value, until the operator is told */
+    WATCHED = 30,         /* until the search for the cause ends */
+    PLENTY = 200,         /* ENOUGH, if many of the messages may be of another kind */
+    UNIQUE_ENOUGH = 1000, /* messages, until the key of a selector counts as unique */
+};
+
+unsigned detectors_audience(const struct settings *settings, const struct subscription *subscription) {
+    const bool tells_client = settings->notes_from_messages && subscription->terms.default_number == 0;
+    return tells_client ? NOTE_FOR_BOTH : NOTE_FOR_OPERATOR;
+}
+
+bool detectors_has_judged(const struct subscription *subscription) {
+    return (uint32_t)subscription_dropped(subscription) != subscription->watch.unjudged;
+}
+
+bool detectors_is_patient(const struct sf_filter *filter) {
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    return delivery != NULL && sf_delivery_has_alarms(delivery);
+}
+
+static bool has_wildcard(const struct subscription *subscription) {
+    return strpbrk(section_topic(subscription->section), "+#") != NULL;
+}
+
+static struct sf_text payload_of(const struct examination *exam) {
+    return (struct sf_text){exam->copy->check->payload, exam->copy->check->payloadlen};
+}
+
+static bool is_too_long(const struct examination *exam) {
+    return payload_of(exam).bytes > exam->settings->max_payload_bytes;
+}
+
+static struct property_names names_in(const struct mosquitto_evt_acl_check *check) {
+    const mosquitto_property *correlation_data =
+        mosquitto_property_read_binary(check->properties, MQTT_PROP_CORRELATION_DATA, NULL, NULL, false);
+    return (struct property_names){user_property_write_names, check->properties, correlation_data != NULL};
+}
+
+/* ---- lists and objects ----
+ *
+ * The note comes at once if the message matches, otherwise after twenty messages. The first message that has all fields
+ * in the right forms ends the search. A guard (host.h) hides copies, but not those of the first member that compares a
+ * field. */
+
+/* Who may be told of the nth examined message. One that does not match may rightly have another form. */
+static unsigned audience_of_fit(const struct examination *exam, unsigned nth) {
+    const unsigned audience = detectors_audience(exam->settings, exam->subscription);
+    if (nth >= ENOUGH || exam->copy->truth == SF_TRUE) {
+        return audience;
+    }
+    return nth == 1 ? audience & NOTE_FOR_CLIENT : 0;
+}
+
+static bool suspects_fit(struct examination *exam) {
+    struct subscription *subscription = exam->subscription;
+    if (!exam->may_work) {
+        return false;
+    }
+    const enum sf_fit fit = sf_filter_fit(exam->filter, exam->copy->message, exam->work);
+    const unsigned nth = subscription->watch.n_examined + 1u;
+    /* DETECT_MISSING explains an unknown result, but not for a default filter. */
+    const bool is_explained = exam->copy->truth == SF_UNKNOWN && subscription->terms.default_number == 0;
+    if (fit == SF_FIT_WRONG && !is_explained && audience_of_fit(exam, nth) != 0) {
+        return true;
+    }
+    subscription->watch.n_examined++;
+    detector_set(subscription, DETECT_FIT, fit != SF_FIT_RIGHT && nth < (subscription->passed > 0 ? PLENTY : WATCHED));
+    return false;
+}
+
+static bool confirms_fit(struct examination *exam) {
+    struct subscription *subscription = exam->subscription;
+    const unsigned nth = ++subscription->watch.n_examined;
+    if (sf_filter_is_decided_anyway(exam->filter, exam->copy->message)) {
+        detector_set(subscription, DETECT_FIT, nth < PLENTY);
+        return false;
+    }
+    detector_set(subscription, DETECT_FIT, (audience_of_fit(exam, nth) & NOTE_FOR_OPERATOR) == 0);
+    return exam->copy->truth != SF_TRUE || subscription->passed > 0; /* otherwise DETECT_FIRST_DELIVERY has the note */
+}
+
+static void explain_fit(struct examination *exam, struct note_writer *writer) {
+    writer->audience = audience_of_fit(exam, exam->subscription->watch.n_examined);
+    sf_filter_write_value_note(exam->filter, exam->copy->message, note_writer_add, writer);
+    (void)sf_filter_write_object_note(exam->filter, exam->copy->message, note_writer_add, writer);
+}
+
+/* ---- operands ---- */
+
+static void set_true(void *flag, const char *text, size_t bytes) {
+    (void)text;
+    (void)bytes;
+    *(bool *)flag = true;
+}
+
+static bool confirms_operands(struct examination *exam) {
+    bool has_note = false;
+    sf_filter_write_operand_note(exam->filter, exam->copy->message, set_true, &has_note);
+    if (has_note || ++exam->subscription->watch.n_operand_checks == PLENTY) {
+        detector_set(exam->subscription, DETECT_KV_OPERANDS, false);
+        detector_set(exam->subscription, DETECT_OPERANDS, false);
+    }
+    return has_note;
+}
+
+static void explain_operands(struct examination *exam, struct note_writer *writer) {
+    detector_set(exam->subscription, DETECT_MISSING, false); /* it would repeat the note */
+    sf_filter_write_operand_note(exam->filter, exam->copy->message, note_writer_add, writer);
+}
+
+/* ---- [key:value] ---- */
+
+static bool suspects_selector(struct examination *exam) {
+    if (exam->may_work && sf_filter_find_ambiguous(exam->filter, exam->copy->message, exam->work) != SF_NO_FIELD) {
+        return true;
+    }
+    detector_set(exam->subscription, DETECT_SELECTOR, ++exam->subscription->watch.n_unambiguous < UNIQUE_ENOUGH);
+    return false;
+}
+
+static void explain_selector(struct examination *exam, struct note_writer *writer) {
+    detector_set(exam->subscription, DETECT_SELECTOR, false);
+    detector_set(exam->subscription, DETECT_MISSING, false); /* it would repeat the note */
+    (void)sf_filter_write_selector_note(exam->filter, exam->copy->message, note_writer_add, writer);
+}
+
+/* ---- per: ---- */
+
+static void count_without_per(struct watch_state *state) {
+    if (state->n_without_per < PLENTY) {
+        state->n_without_per++;
+    }
+}
+
+static bool suspects_per(struct examination *exam) {
+    struct watch_state *state = &exam->subscription->watch;
+    /* Retained messages come sorted by topic, so the first ones may all rightly lack a field. */
+    const enum sf_truth truth = exam->copy->is_live ? exam->copy->truth : SF_UNKNOWN;
+    if (!per_lint_watch(exam->filter, exam->copy->message, truth, &state->per_found)) {
+        detector_set(exam->subscription, DETECT_PER, state->per_found != PER_LINT_ALL);
+        return false;
+    }
+    const unsigned nth = state->n_without_per + 1u;
+    const bool is_sure = truth == SF_TRUE && (nth > PLENTY || !has_wildcard(exam->subscription));
+    const bool is_due = nth >= ENOUGH && (nth <= WATCHED || nth == PLENTY || is_sure);
+    if (!is_due) {
+        count_without_per(state);
+    }
+    return is_due;
+}
+
+/* Returns whether the note names what the message has instead. */
+static bool write_per(const struct examination *exam, sf_write_fn *write, void *user) {
+    return per_lint_write(exam->filter, exam->subscription->watch.per_found, exam->copy->message, payload_of(exam),
+                          names_in(exam->copy->check), write, user);
+}
+
+/* Below a wildcard, many messages may rightly lack the field, so there an early note needs a similar one. So does a
+ * note on a message that may be of another kind, such as a heartbeat. */
+static bool confirms_per(struct examination *exam) {
+    count_without_per(&exam->subscription->watch);
+    const bool is_early = exam->subscription->watch.n_without_per < PLENTY && has_wildcard(exam->subscription);
+    const bool needs_similar = is_early || sf_filter_may_want_other_kind(exam->filter, exam->copy->message);
+    return !needs_similar || write_per(exam, sf_write_nothing, NULL);
+}
+
+static void explain_per(struct examination *exam, struct note_writer *writer) {
+    (void)write_per(exam, note_writer_add, writer);
+    exam->subscription->watch.per_found = PER_LINT_ALL;
+    detector_set(exam->subscription, DETECT_PER, false);
+}
+
+/* ---- long payloads ---- */
+
+static bool is_too_long_as_json(const struct examination *exam) {
+    const char *fault = sf_message_decoding_fault(exam->copy->message);
+    return fault != NULL && strcmp(fault, SF_TOO_LONG_AS_JSON) == 0;
+}
+
+static bool suspects_size(struct examination *exam) {
+    const struct subscription *subscription = exam->subscription;
+    if (!(is_too_long_as_json(exam) || is_too_long(exam)) || !exam->may_work ||
+        !sf_filter_cannot_read(exam->filter, exam->copy->message)) {
+        return false;
+    }
+    const bool is_first =
+        detector_runs(subscription, DETECT_MISSING) && subscription->passed + subscription_dropped(subscription) == 0;
+    return !(is_first && exam->settings->notes_from_messages); /* then DETECT_MISSING tells the client */
+}
+
+static bool confirms_size(struct examination *exam) {
+    return sf_filter_may_match_other_payload(exam->filter, exam->copy->message);
+}
+
+static void explain_size(struct examination *exam, struct note_writer *writer) {
+    char topic[LOG_TEXT_BYTES];
+    exam->subscription->watch.told_size = true;
+    detector_set(exam->subscription, DETECT_SIZE, false);
+    writer->audience = NOTE_FOR_OPERATOR | NOTE_URGENT;
+    note_writer_printf(writer,
+                       "a message on %s was held back, because filters do not read payloads of more than %zu bytes%s. "
+                       "To filter such messages, raise plugin_opt_max_payload_bytes",
+                       log_text(topic, exam->copy->check->topic), exam->settings->max_payload_bytes,
+                       is_too_long_as_json(exam) ? " as JSON" : "");
+}
+
+/* ---- missing values ----
+ *
+ * After the first message that is held back for a missing value, the client learns why. If the payload has the field
+ * that was probably meant, everybody does: at once for a User Property, and after twenty messages for any field. */
+
+/* Whether an option names fields, and a message has none of them. */
+static bool lacks_fields(const struct sf_delivery *options, enum sf_option_list list, struct sf_message *message) {
+    for (size_t i = options->starts[list]; i < options->starts[list + 1]; i++) {
+        struct sf_text value;
+        const enum sf_content content = sf_read_text(message, options->slots[i], &value.data, &value.bytes);
+        if (content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER) {
+            return false;
+        }
+    }
+    return sf_delivery_n(options, list) > 0;
+}
+
+/* Whether an alarm such as silent:10m&changed:.depth holds back a message that has all it needs. */
+static bool feeds_alarm(const struct examination *exam) {
+    const struct sf_delivery *options = sf_filter_delivery(exam->filter);
+    return detectors_is_patient(exam->filter) && exam->copy->truth == SF_TRUE &&
+           !lacks_fields(options, SF_LIST_CHANGED, exam->copy->message) &&
+           !lacks_fields(options, SF_LIST_GET, exam->copy->message);
+}
+
+/* Whether the condition has only one field, which an earlier message had. */
+static bool is_spelt_right(const struct examination *exam) {
+    return exam->has_judged && exam->copy->truth == SF_UNKNOWN && sf_filter_field(exam->filter, 1) == SF_NO_FIELD;
+}
+
+static void count_missing(struct subscription *subscription) {
+    detector_set(subscription, DETECT_MISSING, ++subscription->watch.n_missing < WATCHED);
+}
+
+static bool suspects_missing(struct examination *exam) {
+    struct subscription *subscription = exam->subscription;
+    exam->has_judged = detectors_has_judged(subscription);
+    subscription->watch.unjudged++;
+    if (subscription->passed > 0 || feeds_alarm(exam)) {
+        detector_set(subscription, DETECT_MISSING, false);
+        return false;
+    }
+    const unsigned nth = subscription->watch.n_missing + 1u;
+    if ((nth > 1 && nth < ENOUGH) || (is_spelt_right(exam) && !subscription->has_value)) {
+        count_missing(subscription);
+        return false;
+    }
+    return true;
+}
+
+/* The condition is true, but the copy is held back. If nothing was delivered yet, the message lacks the fields of
+ * changed:, because the first message with those fields is delivered at once. */
+static bool suspects_missing_changed(struct examination *exam) {
+    const bool runs = detector_runs(exam->subscription, DETECT_MISSING) && exam->subscription->passed == 0;
+    detector_set(exam->subscription, DETECT_MISSING_CHANGED, runs);
+    return runs && suspects_missing(exam);
+}
+
+/* If the condition is true, the missing value is one of get:, which may be misspelt. */
+static bool confirms_missing(struct examination *exam) {
+    count_missing(exam->subscription);
+    return !is_spelt_right(exam) || sf_eval(exam->filter, exam->copy->message) != SF_UNKNOWN;
+}
+
+/* Add a note if the payload has the field that was probably meant. `all`: see sf_filter_write_missing. */
+static void note_meant(const struct examination *exam, struct note_writer *writer, bool all) {
+    const struct sf_text payload = payload_of(exam);
+    if (payload.bytes > 0) {
+        sf_filter_write_missing(exam->filter, exam->copy->message, payload.data, payload.bytes, all, note_writer_add,
+                                writer);
+    }
+}
+
+/* Write why a filter is unknown for a message. No values: another plugin may hide the message from the client. */
+static void write_reason(const struct sf_filter *filter, struct sf_message *message, bool is_too_long,
+                         char reason[NOTE_BYTES]) {
+    bool is_true = sf_eval(filter, message) == SF_TRUE;
+    const bool needs_payload = sf_filter_may_match_other_payload(filter, message);
+    uint32_t field;
+    snprintf(reason, NOTE_BYTES, "%s",
+             is_true ? "a value that get: or changed: names is missing"
+                     : "a value is not a number, is missing in a list, or is a missing attribute; "
+                       "mosquitto_filter match says which");
+    for (size_t i = 0; !is_true && (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
+        const char *text;
+        size_t bytes;
+        enum sf_content content = sf_read_text(message, field, &text, &bytes);
+        if (content == SF_CONTENT_UNREADABLE && needs_payload) {
+            snprintf(reason, NOTE_BYTES, "%s",
+                     is_too_long ? "the payload is longer than plugin_opt_max_payload_bytes"
+                                 : "the payload cannot be read as JSON; mosquitto_filter match says why");
+            return;
+        }
+        if (content == SF_CONTENT_MISSING || content == SF_CONTENT_NULL) {
+            bool is_property;
+            const struct sf_text name = sf_filter_field_name(filter, field, &is_property);
+            snprintf(reason, NOTE_BYTES, "%s%.*s is %s", is_property ? "the User Property " : "", (int)name.bytes,
+                     name.data, content == SF_CONTENT_NULL ? "null" : "missing");
+        }
+    }
+}
+
+/* Name the field that was probably meant. If there is none, write `opening` (NULL: nothing) and the reason. */
+static void note_reason(const struct examination *exam, struct note_writer *writer, const char *opening) {
+    struct sf_message *message = exam->copy->message;
+    note_meant(exam, writer, true);
+    property_lint(exam->filter, message, names_in(exam->copy->check), note_writer_add, writer);
+    const char *fault = sf_message_decoding_fault(message);
+    if (writer->n == 0 && fault != NULL) {
+        note_writer_printf(writer, "a message could not be decoded: %s", fault);
+    } else if (writer->n == 0 && opening != NULL && !exam->has_judged) {
+        char reason[NOTE_BYTES];
+        write_reason(exam->filter, message, is_too_long(exam), reason);
+        note_writer_printf(writer, "%s: %s", opening, reason);
+    }
+}
+
+/* One message may rightly lack a field, so for the first one the operator is told only of a forgotten dot or a needless
+ * prefix. Below a wildcard, many messages may rightly lack it, so there a later note needs a similar field or a decoding
+ * fault. */
+static void explain_missing(struct examination *exam, struct note_writer *writer) {
+    const bool is_first = exam->subscription->watch.n_missing == 1;
+    if (is_first) {
+        note_meant(exam, writer, false);
+        property_lint_prefixes(exam->filter, exam->copy->message, names_in(exam->copy->check), note_writer_add, writer);
+    } else if (has_wildcard(exam->subscription)) {
+        note_reason(exam, writer, NULL);
+    } else {
+        note_reason(exam, writer, "all messages were held back so far, the last one for this reason");
+    }
+    if (writer->n > 0) {
+        detector_set(exam->subscription, DETECT_MISSING, false);
+    } else if (is_first && exam->settings->notes_from_messages) {
+        writer->audience = NOTE_FOR_CLIENT;
+        note_reason(exam, writer, "the first message was held back");
+    }
+}
+
+/* ---- the first message that is delivered ---- */
+
+static bool suspects_first_delivery(struct examination *exam) {
+    detector_set(exam->subscription, DETECT_FIRST_DELIVERY, false);
+    return exam->subscription->passed == 0 && exam->may_work &&
+           sf_filter_may_misread(exam->filter, exam->copy->message);
+}
+
+static void explain_first_delivery(struct examination *exam, struct note_writer *writer) {
+    sf_filter_write_value_note(exam->filter, exam->copy->message, note_writer_add, writer);
+}
+
+/* ---- all detectors ---- */
+
+const struct detector detectors[N_DETECTORS] = {
+    [DETECT_FIT] = {suspects_fit, confirms_fit, explain_fit},
+    [DETECT_KV_OPERANDS] = {NULL, confirms_operands, explain_operands},
+    [DETECT_SELECTOR] = {suspects_selector, NULL, explain_selector, .reads_only_fields = true},
+    [DETECT_PER] = {suspects_per, confirms_per, explain_per},
+    [DETECT_SIZE] = {suspects_size, confirms_size, explain_size, .reads_only_fields = true},
+    [DETECT_OPERANDS] = {NULL, confirms_operands, explain_operands},
+    [DETECT_MISSING] = {suspects_missing, confirms_missing, explain_missing},
+    [DETECT_MISSING_CHANGED] = {suspects_missing_changed, confirms_missing, explain_missing},
+    [DETECT_FIRST_DELIVERY] = {suspects_first_delivery, NULL, explain_first_delivery, .reads_only_fields = true},
+};
+
+/* These detectors need no SUBSCRIBE, so they also run for restored subscriptions. */
+void detectors_update(struct subscription *subscription) {
+    struct watch_state *state = &subscription->watch;
+    if (state->pending & WATCH_NEW_TERMS) {
+        detector_set(subscription, DETECT_PER, subscription->remembers && state->per_found != PER_LINT_ALL);
+        detector_set(subscription, DETECT_SIZE, !state->told_size);
+        detector_set(subscription, DETECT_FIRST_DELIVERY, true);
+        detector_set(subscription, DETECT_GET, true);
+    }
+    if (state->pending & WATCH_LOST_COUNTERS) {
+        detector_set(subscription, DETECT_MISSING, false); /* it could no longer say what has happened so far */
+        detector_set(subscription, DETECT_FIRST_DELIVERY, true);
+    }
+    state->pending &= (uint16_t)~WATCH_CHANGES;
+}
+
+void detectors_start(struct subscription *subscription) {
+    const struct sf_filter *filter = subscription->terms.filter;
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    const bool has_path = sf_filter_path(filter, 0, NULL) != NULL;
+    const bool has_operand = sf_filter_has_suspect_operand(filter);
+    subscription->watch =
+        (struct watch_state){.pending = WATCH_NEW_TERMS, .unjudged = (uint32_t)subscription_dropped(subscription)};
+    detectors_update(subscription);
+    detector_set(subscription, DETECT_FIT, has_path);
+    detector_set(subscription, DETECT_KV_OPERANDS,
+                 has_operand && has_path && sf_filter_dialect(filter) == SF_DIALECT_KV);
+    detector_set(subscription, DETECT_SELECTOR, sf_filter_has_selector(filter));
+    detector_set(subscription, DETECT_OPERANDS, has_operand);
+    detector_set(subscription, DETECT_MISSING, subscription->terms.default_number == 0);
+    detector_set(subscription, DETECT_MISSING_CHANGED, options != NULL && options->has_changed);
+}

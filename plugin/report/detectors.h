@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * detectors: each finds one kind of mistake that shows only when a filter meets a message. slips_watch.h runs them. */
+#ifndef PLUGIN_DETECTORS_H
+#define PLUGIN_DETECTORS_H
+
+#include "common/config/settings.h"
+#include "plugin/report/note_writer.h"
+#include "plugin/store/subscriptions.h"
+
+struct mosquitto_evt_acl_check;
+
+/* In the order in which they run. The number is the bit in watch_state.pending, above WATCH_CHANGES. */
+enum detector_id {
+    DETECT_FIT = 2,         /* a list is compared as one text, or an object has [*] */
+    DETECT_KV_OPERANDS,     /* .old!=.new compares with a text */
+    DETECT_SELECTOR,        /* several elements fit a [key:value] */
+    DETECT_PER,             /* no message has a field of per: */
+    DETECT_SIZE,            /* the payload is longer than max_payload_bytes */
+    DETECT_OPERANDS,        /* an operand makes the filter unknown, as a fraction does for MOD */
+    DETECT_MISSING,         /* messages are held back for a missing value */
+    DETECT_MISSING_CHANGED, /* the same for the fields of changed: */
+    DETECT_FIRST_DELIVERY,  /* a message matches only because of the form of a value, as a list does in .tags!=a */
+    DETECT_GET,             /* get: affects another subscription. Only slips_note_value uses this bit */
+    N_DETECTORS,
+};
+
+/* The bits of watch_state.pending that matter for a copy. `is_delivered`: see struct watched_copy. */
+static inline unsigned detectors_for(enum sf_truth truth, bool is_delivered) {
+    const unsigned always = WATCH_CHANGES | 1 << DETECT_FIT | 1 << DETECT_SELECTOR | 1 << DETECT_PER;
+    if (truth == SF_FALSE) {
+        return always | 1 << DETECT_KV_OPERANDS;
+    }
+    if (truth == SF_TRUE) {
+        return always | 1 << DETECT_KV_OPERANDS | 1 << (is_delivered ? DETECT_FIRST_DELIVERY : DETECT_MISSING_CHANGED);
+    }
+    return is_delivered ? always : always | 1 << DETECT_SIZE | 1 << DETECT_OPERANDS | 1 << DETECT_MISSING;
+}
+
+static inline bool detector_runs(const struct subscription *subscription, enum detector_id id) {
+    return (subscription->watch.pending & 1u << id) != 0;
+}
+
+static inline void detector_set(struct subscription *subscription, enum detector_id id, bool runs) {
+    subscription->watch.pending = (uint16_t)((subscription->watch.pending & ~(1u << id)) | (unsigned)runs << id);
+}
+
+/* A copy that has been decided, but not counted yet. */
+struct watched_copy {
+    struct subscription *subscription;
+    struct sf_message *message; /* with its payload set */
+    const struct mosquitto_evt_acl_check *check;
+    enum sf_truth truth;
+    bool is_delivered; /* now; otherwise it is held back or deferred */
+    bool is_live;      /* it is not a replayed retained message, and does not delete one */
+};
+
+/* One detector's examination of one copy. */
+struct examination {
+    const struct watched_copy *copy;
+    struct subscription *subscription; /* of the copy */
+    const struct sf_filter *filter;    /* of the subscription */
+    const struct settings *settings;
+    size_t *work;    /* the detector's work since the last TICK, in bytes read */
+    bool may_work;   /* false: that work has reached its limit */
+    bool has_judged; /* for DETECT_MISSING: detectors_has_judged before this copy */
+};
+
+/* The steps of a detector. Each runs only if the one before has returned true. A detector runs until it stops itself.
+ *
+ * Only `suspects` runs for every copy, so it must not parse or run the filter. It may count, and read fields. If it
+ * reads more, it needs `may_work`, and adds to *work.
+ *
+ * The other two steps may be costly: slips_watch_copy charges their work. Over the limit, it skips both, and a later
+ * message is examined instead. */
+struct detector {
+    bool (*suspects)(struct examination *exam);                             /* NULL: always */
+    bool (*confirms)(struct examination *exam);                             /* NULL: always */
+    void (*explains)(struct examination *exam, struct note_writer *writer); /* it may change the writer's audience */
+    bool reads_only_fields; /* the work of the last two steps does not grow with the payload */
+};
+
+extern const struct detector detectors[N_DETECTORS];
+
+/* Who may get a note that depends on messages. A client is not told of its default filters. */
+unsigned detectors_audience(const struct settings *settings, const struct subscription *subscription);
+
+/* A client has subscribed. Start all detectors that can find something in its filter. */
+void detectors_start(struct subscription *subscription);
+
+/* Apply the changes that the store has reported. Call this before any other use of the subscription's watch_state. */
+void detectors_update(struct subscription *subscription);
+
+/* Whether the filter has found its values in a message that it held back while DETECT_MISSING ran. */
+bool detectors_has_judged(const struct subscription *subscription);
+
+/* Whether a filter can rightly deliver nothing for a long time, whatever the messages are. */
+bool detectors_is_patient(const struct sf_filter *filter);
+
+#endif

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * watch_state: what a subscription's messages have shown so far about mistakes in its filter. Only plugin/report/
+ * interprets it (detectors.h). It ends with the subscription, and is not saved. */
+#ifndef PLUGIN_WATCH_STATE_H
+#define PLUGIN_WATCH_STATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The store sets these bits of `pending` to report a change. The higher bits belong to the detectors. */
+enum { WATCH_NEW_TERMS = 1, WATCH_LOST_COUNTERS = 2, WATCH_CHANGES = WATCH_NEW_TERMS | WATCH_LOST_COUNTERS };
+
+struct watch_state {
+    uint32_t unjudged;        /* equals subscription_dropped while each copy held back lacked a field */
+    uint16_t n_unambiguous;   /* copies in which no [key:value] fitted several elements */
+    uint8_t n_missing;        /* copies that were held back for a missing value */
+    uint8_t n_examined;       /* copies that were examined for lists */
+    uint8_t n_operand_checks; /* copies that were examined for a suspect operand */
+    uint8_t per_found;        /* the fields of per: that a message has had (per_lint.h) */
+    uint8_t n_without_per;    /* copies that lacked one of the others */
+    bool told_size;           /* a note has said that a payload was too long */
+    uint16_t pending;         /* the changes above, and the detectors that still run. READ tests only this word */
+};
+
+#endif
