@@ -47,6 +47,8 @@ struct bench {
     struct sf_schema *schema;
     struct store store;
     struct delivery delivery;
+    struct settings settings;
+    struct slips slips;
     struct permissions permissions;
     struct mosquitto_evt_acl_check messages[N_MESSAGES];
     const struct mosquitto *
@@ -109,12 +111,14 @@ static void set_rule(const char *expression) {
 static void setup(const struct workload *workload, size_t n_clients) {
     char error[STATE_FILE_ERROR_BYTES];
     memset(&bench, 0, sizeof bench);
+    bench.delivery.slips = &bench.slips;
+    bench.slips.watch.settings = &bench.settings;
     bench.schema = sf_schema_new();
     bench.readers =
         calloc(3 * n_clients + 6, sizeof *bench.readers); /* each topic filter has two markers */
     if (bench.schema == NULL || bench.readers == NULL ||
         !store_init(&bench.store, NULL, NULL, error) ||
-        !delivery_init(&bench.delivery, &bench.store, bench.schema, &(struct settings){0})) {
+        !delivery_init(&bench.delivery, &bench.store, bench.schema, &bench.settings)) {
         die("out of memory");
     }
     for (unsigned i = 0; i < n_clients; i++) {
