@@ -4,11 +4,7 @@
 #   interruptions   alarms with and without a reconnect, SIGHUP, restart or crash
 #   known_failures  seeds that these two judges reject, with their causes
 
-promises_env = python_broker_env + {
-    'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules',
-    'PYTHONPATH': meson.project_source_root() / 'tests/support',
-    'PYTHONDONTWRITEBYTECODE': '1',
-}
+promises_env = python_broker_env + {'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules'}
 
 foreach name, script : {'promises': 'judge.py', 'interruptions': 'interruptions.py'}
     test(name, python,
