@@ -2,6 +2,7 @@
 """With `offline_members skip`, connected members get all new jobs. If there are none, the jobs are queued."""
 
 import json
+import re
 import sqlite3
 
 import mqtt
@@ -153,6 +154,18 @@ def test_another_plugin_removes_the_last_connected_member(queue):
     dead = queue.add_offline(1)
     queue.command(f'remove live {IN_BROKER}')
     assert queue.deal(*dead) == JOBS[1:]
+
+
+def test_a_moved_subscription_does_not_use_the_filter_of_a_parked_one(queue):
+    """While its markers are in doubt, a copy may be for any subscription of the client that is in the broker."""
+    live = queue.worker('live', GROUP)
+    queue.worker('dead', GROUP, 'orders?.amount<10').leave()
+    queue.publish(orders('0'))
+    queue.command('remove dead orders')
+    queue.command('add dead 0 1 orders')
+    queue.publish(orders('10'))
+    assert live.numbers() == [0]
+    assert [json.loads(message.payload)['amount'] for message in queue.worker('dead').messages()] == [5, 5]
 
 
 def test_a_large_group_gets_256_members_back(queue):
@@ -351,6 +364,16 @@ def test_clean_start_deletes_the_row_of_a_parked_member():
         rows = sqlite3.connect(queue.folder / 'mosquitto.sqlite3').execute('SELECT client_id, topic FROM subscriptions')
         assert list(rows) == [('live', UNFILTERED)]
         queue.start()
+
+
+def test_persistence_plugins_delete_a_parked_member_by_its_saved_name():
+    """Unlike persist-sqlite, another plugin may not delete a client's subscriptions together with the client."""
+    with WorkQueue(SKIP + COMMANDS, store='sqlite') as queue:
+        queue.worker('live', GROUP)
+        queue.worker('dead', GROUP).leave()
+        queue.command('log-deletes')
+        queue.worker('dead', clean_start=True)
+        assert re.findall(r'delete (.*) of dead', queue.log()) == [UNFILTERED]
 
 
 # ---- without memory ----

@@ -14,6 +14,7 @@
  *     remove <client> <topic filter>           unsubscribe it
  *     end-offline                              end all sessions that have no connection
  *     kick-offline <will>                      kick them instead, and then log their user names
+ *     log-deletes                              log each subscription that persistence plugins are told to delete
  *     freeze                                   stop the process here. After SIGCONT it reads all sockets before it looks
  *                                              for timeouts
  *
@@ -125,6 +126,14 @@ static int kick_if_offline(const struct mosquitto *client, void *will) {
     return rc;
 }
 
+static int log_delete(int event, void *event_data, void *user) {
+    (void)event, (void)user;
+    const struct mosquitto_evt_persist_subscription *change = event_data;
+    mosquitto_log_printf(MOSQ_LOG_WARNING, "delete %s of %s", change->data.topic_filter,
+                         change->data.clientid);
+    return MOSQ_ERR_SUCCESS;
+}
+
 static int on_control(int event, void *event_data, void *user) {
     (void)event, (void)user;
     const struct mosquitto_evt_control *control = event_data;
@@ -150,6 +159,9 @@ static int on_control(int event, void *event_data, void *user) {
         add(client, id, number, filter);
     } else if (strcmp(text, "end-offline") == 0) {
         end_offline();
+    } else if (strcmp(text, "log-deletes") == 0) {
+        return mosquitto_callback_register(own_id, MOSQ_EVT_PERSIST_SUBSCRIPTION_DELETE, log_delete,
+                                           NULL, NULL);
     } else if (strcmp(text, "freeze") == 0) {
         (void)raise(SIGSTOP);
     } else if (sscanf(text, "remove %63s %255s", client, filter) == 2) {
