@@ -117,6 +117,10 @@ static void make_clocks(struct broker *broker) {
     broker->clocks->wall_ahead_ms = (int64_t)time(NULL) * 1000 - broker->clocks->monotonic_ms;
 }
 
+void broker_step_clocks(struct broker *broker, int64_t step_us) {
+    broker->clocks->step_us = step_us;
+}
+
 void broker_start_clocks(struct broker *broker) {
     if (broker->clocks->started_ms == 0) {
         broker->clocks->started_ms = harness_now_ms();

@@ -455,6 +455,7 @@ static void test_long_messages_are_answered_in_order(void) {
     struct broker *broker = start("");
     struct client *admin = admin_open(broker, "admin");
     subscribe_numbered(client_open(broker, "reader"), 0, FILTERS, "1");
+    broker_step_clocks(broker, 3);
     for (int i = 0; i < MESSAGES; i++) {
         static char payload[COMMANDS * 100];
         size_t used = (size_t)snprintf(payload, sizeof payload, "{\"commands\":[");

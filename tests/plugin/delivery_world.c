@@ -33,6 +33,7 @@ const char *const world_topics[N_TOPICS] = {"a", "a/b", "a/c", "c/b", "a/b/c", "
 /* Instead of the C library's: the plugin works by the clock of the test. */
 int clock_gettime(clockid_t clock, struct timespec *out) {
     (void)clock;
+    world.more_ms += world.ms_per_reading;
     *out = (struct timespec){.tv_sec = world.now_s + world.more_ms / 1000,
                              .tv_nsec = world.more_ms % 1000 * 1000000};
     return 0;

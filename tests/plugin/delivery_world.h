@@ -27,8 +27,9 @@ struct wish {
 
 extern struct world {
     time_t now_s;
-    long more_ms;       /* that have passed beside these */
-    char stop_log[512]; /* what the plugin has logged when it was unloaded last */
+    long more_ms;        /* that have passed beside these */
+    long ms_per_reading; /* each reading of the clock adds this to more_ms */
+    char stop_log[512];  /* what the plugin has logged when it was unloaded last */
     struct wish wishes[N_CLIENTS][N_TEXTS];
     bool lacks_memory;  /* copies may be missing */
     bool has_moved;     /* another plugin has moved a subscription: see excuses */

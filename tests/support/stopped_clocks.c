@@ -22,11 +22,14 @@ __attribute__((constructor)) static void map_clocks(void) {
 }
 
 int clock_gettime(clockid_t id, struct timespec *now) {
-    static _Atomic int64_t readings;
+    static _Atomic int64_t readings, steps_ns;
     if (clocks == NULL || id == CLOCK_PROCESS_CPUTIME_ID || id == CLOCK_THREAD_CPUTIME_ID) {
         return (int)syscall(SYS_clock_gettime, id, now);
     }
     int64_t ns = clocks->monotonic_ms * 1000000;
+    if (clocks->step_us != 0) {
+        ns += steps_ns += clocks->step_us * 1000;
+    }
     if (clocks->started_ms != 0) {
         syscall(SYS_clock_gettime, CLOCK_MONOTONIC, now);
         ns += (int64_t)now->tv_sec * 1000000000 + now->tv_nsec - clocks->started_ms * 1000000;

@@ -16,6 +16,7 @@ struct stopped_clocks {
     _Atomic int64_t wall_ahead_ms; /* of the monotonic clock */
     _Atomic int64_t
         started_ms; /* the real monotonic time since which both run by themselves; 0: stopped */
+    _Atomic int64_t step_us; /* each reading adds this to both, until the process ends */
 };
 
 #endif

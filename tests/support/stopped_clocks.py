@@ -8,7 +8,7 @@ from pathlib import Path
 
 UPTIME_MS = 30_000
 FIXED_DATE_S = 1_800_000_000  # for runs that must not depend on the date
-MONOTONIC, WALL_AHEAD, STARTED = range(3)  # the members of struct stopped_clocks
+MONOTONIC, WALL_AHEAD, STARTED = range(3)  # the first members of struct stopped_clocks
 
 
 class StoppedClocks:
@@ -18,7 +18,7 @@ class StoppedClocks:
         path = folder / 'clocks'
         if not path.exists():
             wall_s = FIXED_DATE_S if has_fixed_date else int(time.time())
-            path.write_bytes(struct.pack('qqq', UPTIME_MS, 1000 * wall_s - UPTIME_MS, 0))
+            path.write_bytes(struct.pack('qqqq', UPTIME_MS, 1000 * wall_s - UPTIME_MS, 0, 0))
         with open(path, 'r+b') as file:
             self.times_ms = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
 
