@@ -86,7 +86,7 @@ LOADS = {
     'same-element': same_element(batch, [75]),
     'nested-path': Load(nested_batch, PATH),
     'nested-any': Load(nested_batch, ANY),
-    'nested-pretty': Load(partial(nested_batch, n=8, indent=4), ANY),
+    'nested-pretty': Load(partial(nested_batch, n=7, indent=4), ANY),
     'nested-selector': Load(nested_batch, ['.readings[n:sensor-12].v>90']),
     'nested-same': same_element(nested_batch, [12]),
     'nested-same-x10': same_element(partial(nested_batch, n=250), [120]),

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "filter/json/json_walk.h"
+#include "filter/json/member.h"
 #include "filter/json/selector.h"
 
 /* More values than the objects in a payload of 64 KiB can have. Only the part in use takes up memory. */
@@ -40,7 +41,7 @@ struct walk {
     uint32_t wanted;
 };
 
-static void add_value(struct walk *walk, const char *start, const char *end) {
+static inline void add_value(struct walk *walk, const char *start, const char *end) {
     struct sf_elements *out = walk->out;
     walk->last = (struct sf_text){start, (size_t)(end - start)};
     if (*start == 'n') {
@@ -76,7 +77,8 @@ static void count_element(struct walk *walk) {
     walk->out->n_elements++;
 }
 
-static const char *collect(struct walk *walk, const char *at, const struct sf_step *step);
+__attribute__((always_inline)) static inline const char *collect(struct walk *walk, const char *at,
+                                                                 const struct sf_step *step);
 
 /* Collect what is in each element of the list at `at`. Returns its end. */
 static const char *collect_elements(struct walk *walk, const char *at, const struct sf_step *step) {
@@ -109,14 +111,12 @@ static const char *collect_element(struct walk *walk, const char *at, const stru
 
 /* Collect what is in one member of the object at `at`. Returns the end of the object. */
 static const char *collect_member(struct walk *walk, const char *at, const struct sf_step *step) {
-    const struct sf_json_member member = sf_json_find_member(walk->json, at, step);
+    const struct sf_member member = sf_member_find(walk->json, at, step);
     walk->out->is_repeated |= member.is_repeated;
-    if (member.value.data == NULL) {
+    if (member.value == NULL) {
         add_absent(walk, step);
-    } else if (step + 1 == walk->end) {
-        add_value(walk, member.value.data, member.value.data + member.value.bytes);
     } else {
-        (void)collect(walk, member.value.data, step + 1);
+        (void)collect(walk, member.value, step + 1);
     }
     return sf_json_skip_object(walk->json, at);
 }
@@ -135,25 +135,34 @@ static const char *collect_selected(struct walk *walk, const char *at, const str
     return selection.end;
 }
 
+/* Collect the value at `at` itself. Returns its end. */
+static const char *collect_value(struct walk *walk, const char *at) {
+    const char *end = sf_json_skip_value(walk->json, at);
+    add_value(walk, at, end);
+    return end;
+}
+
+/* The value at `at` is not the kind of container that the step needs. Returns its end. */
+static const char *collect_nothing(struct walk *walk, const char *at, const struct sf_step *step) {
+    add_absent(walk, step);
+    walk->out->has_null |= *at == 'n';
+    return sf_json_skip_value(walk->json, at);
+}
+
 /* Collect the values to which the steps from `step` on lead in the value at `at`. Returns its end. Recursive; a path has
  * at most SF_MAX_STEPS steps. */
-static const char *collect(struct walk *walk, const char *at, const struct sf_step *step) {
+static inline const char *collect(struct walk *walk, const char *at, const struct sf_step *step) {
     if (step == walk->end) {
-        const char *end = sf_json_skip_value(walk->json, at);
-        add_value(walk, at, end);
-        return end;
+        return collect_value(walk, at);
+    }
+    if (step->type == SF_STEP_NAME || step->type == SF_STEP_QUOTED) {
+        return *at == '{' ? collect_member(walk, at, step) : collect_nothing(walk, at, step);
     }
     if (step->type == SF_STEP_SELECTOR) {
         return collect_selected(walk, at, step);
     }
-    bool is_member = step->type == SF_STEP_NAME || step->type == SF_STEP_QUOTED;
-    if (*at != (is_member ? '{' : '[')) {
-        add_absent(walk, step);
-        walk->out->has_null |= *at == 'n';
-        return sf_json_skip_value(walk->json, at);
-    }
-    if (is_member) {
-        return collect_member(walk, at, step);
+    if (*at != '[') {
+        return collect_nothing(walk, at, step);
     }
     return step->type == SF_STEP_ANY ? collect_elements(walk, at, step)
                                      : collect_element(walk, at, step);
@@ -188,6 +197,11 @@ static struct sf_interned *field_at(const struct sf_message *message, uint32_t s
     return sf_intern_at(&message->schema->fields.names, slot - SF_N_ATTRIBUTES);
 }
 
+/* Whether the list of a field is the document itself. The path of any other list is the start of the field's. */
+static bool is_in_root(const struct sf_interned *field) {
+    return strncmp(field->text, "[*]", 3) == 0;
+}
+
 /* Where the list of a field is in the document. NULL: there is none. */
 static const char *find_list(struct sf_message *message, const struct sf_interned *field) {
     uint32_t list = field->number;
@@ -195,7 +209,7 @@ static const char *find_list(struct sf_message *message, const struct sf_interne
     if (!message->has_read_payload || message->payload_fault != NULL) {
         return NULL;
     }
-    if (strncmp(field->text, "[*]", 3) == 0) { /* the document itself */
+    if (is_in_root(field)) {
         return sf_json_skip_space(message->json.text);
     }
     return is_absent
@@ -222,7 +236,7 @@ static void collect_field(struct sf_message *message, uint32_t slot, struct walk
     const struct sf_interned *field = field_at(message, slot);
     const char *list = find_list(message, field);
     struct sf_text path = {field->text, field->bytes};
-    size_t start = sf_path_elements_start(path);
+    const size_t start = is_in_root(field) ? 0 : field_at(message, field->number)->bytes;
     path.data += start;
     path.bytes -= start;
     walk->json = &message->json;

@@ -195,12 +195,25 @@ void sf_paths_deinit(struct sf_paths *paths) {
     sf_intern_deinit(&paths->steps);
 }
 
+static void count_index(struct sf_paths *paths, struct sf_text step, int change) {
+    uint32_t index = 0;
+    for (size_t i = 1; i < step.bytes; i++) {
+        index = index * 10 + (uint32_t)(step.data[i] - '0');
+    }
+    paths->n_indexes += (uint32_t)change;
+    if (paths->n_indexes == 0) {
+        paths->index_limit = 0;
+    } else if (index >= paths->index_limit) {
+        paths->index_limit = index + 1;
+    }
+}
+
 /* Count a step that enters the tree (1) or leaves it (-1). */
 static void count_step(struct sf_paths *paths, struct sf_text step, int change) {
     const bool has_brackets = step.bytes > 1 && step.data[0] == SF_INDEX_MARK;
     paths->n_steps[sf_step_shape(step)] += (uint32_t)change;
     if (has_brackets && sf_is_digit(step.data[1])) {
-        paths->n_indexes += (uint32_t)change;
+        count_index(paths, step, change);
     } else if (has_brackets && sf_is_selector_start(step.data[1])) {
         paths->n_selectors += (uint32_t)change;
     }

@@ -93,6 +93,7 @@ struct sf_paths {
     struct sf_intern steps;
     uint32_t n_steps[SF_N_SHAPES];
     uint32_t n_indexes;   /* steps like [5] */
+    uint32_t index_limit; /* above the index of each of them */
     uint32_t n_selectors; /* steps like [id:7] */
 };
 

@@ -3,6 +3,7 @@
 
 #include "filter/json/json_walk.h"
 #include "filter/json/key_index.h"
+#include "filter/json/member.h"
 
 enum {
     HASHED_BYTES = 256, /* of a text */
@@ -86,10 +87,13 @@ static inline struct sf_text read_key(struct search *search, const char *item) {
     if (*item != '{') {
         return (struct sf_text){0};
     }
-    const struct sf_json_member key =
-        sf_json_find_member(search->json, item, &search->selector->step);
+    const struct sf_member key = sf_member_find(search->json, item, &search->selector->step);
+    if (key.value == NULL) {
+        return (struct sf_text){0};
+    }
     search->has_repeated_key |= key.is_repeated;
-    return key.value;
+    return (struct sf_text){key.value,
+                            (size_t)(sf_json_skip_value(search->json, key.value) - key.value)};
 }
 
 /* Read the next item, and choose it if it fits. False: the container has ended. */

@@ -33,6 +33,7 @@ static const char *const names[] = {
 static const char *const scalars[] = {
     "\"x\"", "\"\\u0078\"", "7", "7.0", "70e-1", "\"7\"", "\"7.0\"", "0", "-0.0", "1e999", "null", "\"null\"", "true",
     "-Infinity", "\"\"", "\"it's\"", "\"it''s\"", "\"\xC3\xA9\"", "\"\\u00e9\"", "99999999999999999999",
+    "\"a\"", "\"b\"", "\"{\"", "\"}\"", "{}",
     "99999999999999999998", "1e20", "1800000000000", "\"]} \\\\\"", "\"\xFF\x80\xA2\xDC\x7F and over sixteen bytes \\\"\"",
 };
 /* clang-format on */

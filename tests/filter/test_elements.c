@@ -202,6 +202,20 @@ static void test_white_space_and_nesting_make_no_difference(void) {
     }
 }
 
+static void test_only_a_name_in_the_element_itself_counts(void) {
+    static const struct row rows[] = {
+        {"sql:[*].v = 1", "[{\"n\":\"v\",\"vv\":1,\"l\":[\"v\",1]}]", SF_UNKNOWN},
+        {"sql:[*].v = 1", "[{\"n\":{\"v\":1}},{\"n\":[{\"v\":1}]}]", SF_UNKNOWN},
+        {"sql:[*].v = 1", "[{\"n\":\"\\\"v\",\"n\\\"v\":1}]", SF_UNKNOWN},
+        {"sql:[*].v = 1", "[{\"n\":\"}{\",\"v\"  :     1}]", SF_TRUE},
+        {"sql:[*].v = 1", "[{\"v\":2,\"a name that fills a block\":0,\"\\u0076\":1}]", SF_TRUE},
+        {"sql:.l[*].v = 1", "{\"l\":[{},{},{\"n\":0}],\"v\":1}", SF_UNKNOWN},
+        {"sql:[*].value = 1", "[{\"valve\":1,\"val\":1,\"v\":1}]", SF_UNKNOWN},
+        {"sql:[*].\",\" IS NULL", "[{\"n\":\"x\",\":1\":2}]", SF_TRUE},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
 static void test_one_list_in_a_comparison_and_none_where_one_value_is_needed(void) {
     static const char *const expressions[] = {
         "sql:.a[*] = .b[*]",   "sql:.a[*] = (.b[*] = 1)", "sql:.n BETWEEN .a[*] AND .b[*]",
@@ -459,6 +473,7 @@ int main(int argc, char **argv) {
         TEST(test_unequal_in_kv_is_only_unknown_without_a_value),
         TEST(test_the_first_256_values_count),
         TEST(test_white_space_and_nesting_make_no_difference),
+        TEST(test_only_a_name_in_the_element_itself_counts),
         TEST(test_one_list_in_a_comparison_and_none_where_one_value_is_needed),
         TEST(test_explanations_name_the_element_that_decided),
         TEST(test_a_list_that_is_there_is_not_noted_as_missing),
