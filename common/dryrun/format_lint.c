@@ -58,7 +58,7 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
                                 "Add partial, or get: a single metric, such as get:.metrics.Temp";
     static const char no_results[] = "mean:, min: and max: leave Sparkplug messages unchanged, so their numbers are "
                                      "single samples, as with every: alone";
-    if (!is_for_sparkplug(topic_filter)) {
+    if (!is_for_sparkplug(topic_filter) || format_topics_type(topics, topic_filter) != NULL) {
         return;
     }
     if (!format_topics_overlap(topics, topic_filter)) {
