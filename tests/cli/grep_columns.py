@@ -131,9 +131,12 @@ def test_wrong_flags() -> None:
 
 
 def test_flags_of_another_command() -> None:
-    flags = '--time-column=1 -H --time --last-word --separator=; --plain -n -m1 -q -v -c --format=sparkplug --subscribe=a --write --client=a'
+    flags = (
+        '--time-column=1 -H --time --last-word --separator=; --plain -n -m1 -q -v -c --subscribe=a --write --client=a'
+    )
     for arguments in [
         *(['check', flag, 'a=1'] for flag in flags.split()),
+        ['explain', '--format=sparkplug', 'a=1'],
         ['match', '--jsonl', '--format=sparkplug'],
         ['match', '--topic=a', 'a=1'],
     ]:
