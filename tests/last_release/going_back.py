@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An operator goes back, and forward again. 1.5.0 skips the lines with what alarms have learnt. 1.10.0 has other names for
-share groups, and no $correlation_data. 1.12.0 lacks some forms of SQL."""
+share groups, and no $correlation_data. 1.12.0 lacks some forms of SQL, and 1.13.0 Protobuf."""
 
+import json
 from collections.abc import Iterator
 
 import builds
@@ -9,7 +10,7 @@ from broker_histories import PLAIN, RECOMMENDED
 from builds import Build
 from on_brokers import History, Step
 
-VERSION_1_5_0, VERSION_1_10_0, VERSION_1_12_0 = '92079e5d', 'd16ed0f4', '0792dba8'
+VERSION_1_5_0, VERSION_1_10_0, VERSION_1_12_0, VERSION_1_13_0 = '92079e5d', 'd16ed0f4', '0792dba8', '273adec9'
 SUBSCRIPTIONS = [
     'washer?becomes&skip:first&$payload<5',
     'motor?becomes&partial&.t>80&.mode=run',
@@ -110,7 +111,35 @@ def faults_of_sql(new: Build) -> Iterator[str]:
             yield f'{name}: {result}'
 
 
+def faults_of_protobuf(new: Build) -> Iterator[str]:
+    back, forward = ('restart', builds.build(VERSION_1_13_0).plugin), ('restart', new.plugin)
+    # syntax = "proto3"; message M { int32 n = 4; }. The payload " 5" then has n = 53, and " 9" has n = 57.
+    schema = bytes.fromhex('0a210a07782e70726f746f220e0a014d12090a016e180420012805620670726f746f33')
+    entry = {'topic': '+', 'format': 'protobuf', 'schema': 'x.desc', 'message': 'M'}
+    rules = [{'name': 'small', 'topic': 'ruled', 'read': '.n IS NULL OR .n < 55'}]
+    add: Step = ('write', 'config.json', json.dumps({'rules': rules, 'formats': [entry]}).encode())
+    remove: Step = ('write', 'config.json', json.dumps({'rules': rules}).encode())
+    subscribe: Step = ('subscribe', 'c', ['compared?.n=53', 'value?get:.n', 'ruled'])
+    publish: list[Step] = [('publish', 'compared', b' 5'), ('publish', 'value', b' 5'), ('publish', 'ruled', b' 9')]
+
+    def result(*steps: Step) -> str:
+        history = [('write', 'x.desc', schema), add, forward, subscribe, *steps, ('connect', 'c'), *publish]
+        try:
+            return History(PLAIN._replace(config_file={}), history).result(new).removeprefix('3 times granted 1 | ')
+        except ChildProcessError as error:
+            return 'no start' if 'format 1' in str(error) else str(error)
+
+    for name, found, expected in [
+        ('1.13.0 refuses the entry', result(back), 'no start'),
+        ('without it, all fields are missing', result(remove, back), ' 9'),
+        ('the upgrade finds the subscriptions', result(remove, back, add, forward), ' 5 | 53'),
+    ]:
+        if found != expected:
+            yield f'{name}: {found}'
+
+
 def faults(new: Build) -> Iterator[str]:
     yield from faults_of_alarms(new)
     yield from faults_of_filters(new)
     yield from faults_of_sql(new)
+    yield from faults_of_protobuf(new)

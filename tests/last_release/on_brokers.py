@@ -163,6 +163,9 @@ class Player:
             )[-1]
             self.events[client].append(Event(f'{GRANTED} {code}' if code <= 2 else f'{REFUSED} {code:#x}'))
 
+    def write(self, name: str, content: bytes) -> None:
+        (self.broker.folder / name).write_bytes(content)
+
     def reload(self) -> None:
         self.broker.process.send_signal(signal.SIGHUP)
 

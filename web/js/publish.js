@@ -100,7 +100,7 @@ async function publishChosen() {
     if (qos > mqtt.maxQos) throw new Failure(`This broker has max_qos ${mqtt.maxQos}. Choose a lower QoS.`);
     if (retain && !mqtt.canRetain) throw new Failure('This broker retains nothing: it has retain_available false.');
     if (!isWhole(chosen)) throw new Failure('The console has not kept this payload, because it is too large.');
-    if (chosen.decoded !== undefined) throw new Failure('The console does not publish Sparkplug messages.');
+    if (chosen.decoded !== undefined) throw new Failure('The console does not publish Sparkplug or Protobuf messages.');
     if (!isTopicFilter(topic) || /[+#]/.test(topic))
         throw new Failure('Write a topic without #, + and control characters.');
     if (!user.flat().every(isMqttString))
