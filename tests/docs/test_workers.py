@@ -31,6 +31,14 @@ SLOW += """process.on('SIGUSR2', () => {
     end();
     setImmediate(() => client.publish('over', ''));
 });"""
+HANGING = PROGRAM.replace(
+    'console.log(job)', f"if (job === '{BAD_JOB}') await new Promise(() => {{}}); console.log(job)"
+)
+# It prints a job at its beginning and at its end, and uses the network in between.
+TWO_STEPS = PROGRAM.replace(
+    'console.log(job)', "console.log(job); await client.publishAsync('step', '', { qos: 1 }); console.log(job)"
+)
+WITH_LOGIN = THROWING.replace('port: 1883', "port: 1883, username: 'w1', password: 'secret'")
 
 skip_without('node')
 if not MODULES.exists():
@@ -48,14 +56,14 @@ class Site(Process):
     def start(self):
         lines = re.sub(r'/usr/\S+', os.environ['TEST_PLUGIN'], manual.example('configuration-loading'))
         lines += manual.example('workers-settings').replace('/var/lib/mosquitto', str(self.folder))
-        lines += self.more_lines
-        broker = Mosquitto(self.folder, f'{lines}listener {self.port} 127.0.0.1\nallow_anonymous true\n')
+        lines += f'allow_anonymous true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
+        broker = Mosquitto(self.folder, lines + self.more_lines)
         self.watch(broker, broker.stdout)
         assert broker.has_started, broker.log
         self.shop = self.connect('shop')
 
     def connect(self, name):
-        client = Connection(self.port, name, '')
+        client = Connection(str(self.folder / 'socket'), name, '')
         to_close.append(client.socket.close)
         return client
 
@@ -242,6 +250,83 @@ def test_a_failed_job_stays_queued_if_its_publish_is_denied(tmp_path):
     worker.log.await_line('Not authorized')
     Worker(site, STARTS[0])
     site.await_only({BAD_JOB + '\n'})
+
+
+def test_a_job_that_never_ends_counts_as_failed(site):
+    site.collect_failures('-E')
+    Worker(site, STARTS[0], HANGING.replace('60000', '1'))
+    site.publish(BAD_JOB)
+    site.await_only(site.order(20))
+    assert site.collect_failures('-C 1') == [BAD_JOB]
+
+
+def test_jobs_run_one_after_the_other(site):
+    Worker(site, STARTS[0]).stop()
+    jobs = site.order(3)
+    site.restart()
+    Worker(site, STARTS[0], TWO_STEPS)
+    jobs |= site.order(3)
+    site.done.await_line('amount', times=12)
+    assert site.done.lines == sorted([*jobs, *jobs], key=lambda job: json.loads(job)['id'])
+
+
+def test_a_job_with_qos_0_gets_no_puback():
+    site = Site('log_type all\n')
+    Worker(site, STARTS[0])
+    site.shop.ping(mqtt.publication('orders', b'{"amount":500}', []))
+    site.done.await_line('500')
+    site.order(1)
+    assert '(Mid: 1,' in site.log.await_line('Received PUBACK from w1')
+
+
+def test_jobs_of_100_kb_run_or_are_reported(site):
+    site.collect_failures('-E')
+    Worker(site, STARTS[0].replace('.amount>100', '$qos>=0'), THROWING.replace('job ===', 'job.trim() ==='))
+    bad, good = BAD_JOB.ljust(102_400), 'x' * 102_400
+    site.publish(bad, good, 'small')
+    site.await_only({good + '\n', 'small\n'})
+    assert site.collect_failures('-C 1') == [bad]
+
+
+def with_username_as_clientid(_folder):
+    return 'use_username_as_clientid true\n'
+
+
+def with_clientid_in_dynamic_security(folder):
+    path = folder / 'rights.json'
+    command = ['mosquitto_ctrl', 'dynsec', 'init', path, 'w1', 'secret']
+    subprocess.run(command, env=os.environ | {'PATH': PATH}, check=True, capture_output=True)
+    settings = json.loads(path.read_text())
+    settings['clients'][0]['clientid'] = 'w1'
+    settings['defaultACLAccess'] = dict.fromkeys(settings['defaultACLAccess'], True)
+    path.write_text(json.dumps(settings))
+    plugin = os.environ['MOSQUITTO_PLUGINS'] + '/mosquitto_dynamic_security.so'
+    return f'global_plugin {plugin}\nplugin_opt_config_file {path}\n'
+
+
+@pytest.mark.parametrize('lines', [with_username_as_clientid, with_clientid_in_dynamic_security])
+def test_a_login_that_is_tied_to_one_client_identifier(lines, tmp_path):
+    site = Site(lines(tmp_path))
+    failures = site.connect('failures')
+    failures.subscribe('failed/orders', 1)
+    Worker(site, STARTS[0], WITH_LOGIN).stop()
+    site.publish(BAD_JOB)
+    jobs = site.order(100)
+    Worker(site, STARTS[0], WITH_LOGIN)
+    site.await_only(jobs)
+    failures.ping()
+    assert [message.payload.decode() for message in failures.inbox] == [BAD_JOB]
+
+
+def test_a_refused_login_is_tried_again(site):
+    worker = Worker(site, STARTS[0])
+    site.more_lines = 'listener_allow_anonymous false\n'
+    site.restart()
+    worker.log.await_line('Not authorized')
+    jobs = site.order(3)
+    site.more_lines = ''
+    site.restart()
+    site.await_only(jobs)
 
 
 @pytest.mark.parametrize('ends_offline', [True, False])
