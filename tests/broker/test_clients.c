@@ -176,6 +176,25 @@ static void check_refusal(const char *language, const char *interpreter) {
     CHECK(status == 1, "an invalid filter ends it with %d", status);
 }
 
+/* The broker refuses the first login. Later it sends 100 KB, and then a small message. */
+static void check_it_goes_on(const char *language, const char *interpreter,
+                             const char *const *changes) {
+    static char large[100 * 1024];
+    const struct example *example = changed_example(language, "x=A", changes);
+    struct broker *broker = broker_start("listener @PORT@ 127.0.0.1\n" PLUGIN NO_STATE);
+    struct program *program = start_code(broker, interpreter, "example", example->code);
+    REQUIRE(broker_await_log(broker, "not authorised"), "the login is not refused");
+    broker_configure(broker, PLUGIN NO_STATE);
+    restart(broker);
+    REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "it does not try again");
+    struct client *sensor = client_open(broker, "sensor");
+    memset(large, 'x', sizeof large - 1);
+    publish(sensor, "sensor/1/temperature", large, 1, "A");
+    publish(sensor, "sensor/1/temperature", "small", 1, "A");
+    CHECK(strcmp(program_read_line(program), "sensor/1/temperature 102399") == 0, "100 KB");
+    CHECK(strcmp(program_read_line(program), "sensor/1/temperature 5") == 0, "the next message");
+}
+
 /* Let an example watch a sensor that dies before a restart of the broker. Returns whether the broker has kept the
  * watchdog. */
 static bool keeps_its_watchdog(const char *language, const char *interpreter,
@@ -248,6 +267,7 @@ static void test_mqtt_js(void) {
     }
     check_examples("js", "node", 3);
     check_refusal("js", "node");
+    check_it_goes_on("js", "node", USER("payload.toString()", "payload.length"));
     static const char options[] = "protocolVersion: 5, clientId: 'alarms', clean: false, "
                                   "properties: { sessionExpiryInterval: 4294967295 }";
     CHECK(keeps_its_watchdog("js", "node", USER("protocolVersion: 5", options)), "for alarms");
@@ -268,6 +288,8 @@ static void test_paho_python(void) {
         if (system(command) == 0) {
             check_examples("python", interpreters[i], 2);
             check_refusal("python", interpreters[i]);
+            check_it_goes_on("python", interpreters[i],
+                             USER("message.payload.decode()", "len(message.payload)"));
             CHECK(keeps_its_watchdog("python", interpreters[i], USER(NULL)), "as it stands");
             CHECK(!keeps_its_watchdog("python", interpreters[i], USER("clean_start=False, ", "")),
                   "Paho's default");
