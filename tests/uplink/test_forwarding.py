@@ -33,6 +33,16 @@ def test_several_topics() -> None:
     expect(uplink.payloads(), ['{"n":2}'])
 
 
+def test_logins_that_are_tied_to_client_identifiers() -> None:
+    line = 'use_username_as_clientid true\n'
+    edge, uplink, _ = start(line, Edge(line))
+    expect(uplink.payloads(), [])
+    uplink.stop()
+    edge.publish(*numbers(30))
+    uplink.start()
+    expect(uplink.payloads(), numbers(30))
+
+
 def test_messages_arrive_unchanged() -> None:
     edge, uplink, _ = start()
     edge.publish('x' * 1_000_000, topic='home/küche', properties=[('unit', '\ufeff°C')])
