@@ -19,6 +19,7 @@ from page import (
     browser,
     check_accessibility,
     choose_target,
+    has_value,
     open_page,
     open_snippets,
     says,
@@ -76,14 +77,15 @@ def paused(programs):
         program.signal(signal.SIGCONT)
 
 
-def await_filters(broker, number):
+def await_filters(broker, number, word=''):
     client = Client(broker)
     client.subscribe(API + '/response')
     deadline = time.monotonic() + PATIENCE_S
     while time.monotonic() < deadline:
         client.publish([(API, '{"commands":[{"command":"listFilters"}]}')])
-        if any(json.loads(text)['responses'][0]['data']['totalCount'] == number for _, text in client.received()):
-            return
+        for _, text in client.received():
+            if json.loads(text)['responses'][0]['data']['totalCount'] == number and word in text:
+                return
         time.sleep(0.05)  # another client's SUBSCRIBE causes no event
     pytest.fail('not all programs have subscribed')
 
@@ -156,27 +158,87 @@ def test_refusal_is_printed(setting, complaint):
         Program(command).prints(complaint)
 
 
-def test_each_session_has_its_own_name():
+def names_in_all_tabs():
+    names = [re.search(r'(-i |client_?[iI]d\W+)([\w-]+)', snippet(target))[2] for target in (*CODE, 'Telegraf')]
+    session = {'qos': 1, 'persistent_session': True, 'client_id': names[-1]}
+    assert tomllib.loads(snippet('Telegraf')).items() > session.items()
+    choose_target('Node-RED')
+    says('#uses', 'give the node QoS 1 and its own broker node')
+    return names + re.findall(r'Client ID is ([\w-]+)', browser.text('#uses'))
+
+
+def test_each_alarm_has_its_own_name():
     open_page(start().address)
     open_snippets()
     names = []
-    for topic, filter, who in (
-        ('t', 'becomes&.v>1', 'copy'),
-        ('t', 'becomes&.v>2', 'copy'),
-        ('$share/g/t', '.v>1', 'worker'),
-    ):
-        offer(topic, filter)
-        for target in *CODE, 'Telegraf':
-            text = snippet(target)
-            names.append(re.search(rf'Each {who} needs its own fixed name in place of ([\w-]+)', text)[1])
-            assert text.count(names[-1]) == 2
-        assert tomllib.loads(text).items() > {'qos': 1, 'persistent_session': True, 'client_id': names[-1]}.items()
-        choose_target('Node-RED')
-        says('#uses', 'give the node QoS 1 and its own broker node')
-    says('#uses', 'Each worker needs its own Client ID')
+    for filter in 'becomes&.v>1', 'becomes&.v>2':
+        offer('t', filter)
+        names += names_in_all_tabs()
     assert len(set(names)) == len(names)
+    assert 'Remove a trial' not in browser.text('#target') and 'second worker' not in browser.text('#target')
     offer('t', '.v>1')
     assert ' -c ' not in snippet('mosquitto_sub'), 'a plain filter leaves no session behind'
+
+
+def test_a_group_keeps_one_name():
+    def name_for(topic, filter):
+        offer(topic, filter)
+        names = names_in_all_tabs()
+        assert names == 5 * names[:1]
+        return names[0]
+
+    address = start().address + '#topic=t&filter=.v>0'
+    open_page(address)
+    open_snippets()
+    first = name_for('$share/g/t', '.v>1')
+    has_value('#worker-name', first)
+    assert name_for('$share/g/t', '.v>2') == first
+    browser.type('#worker-name', 'second')
+    assert name_for('$share/g/t', '.v>3') == 'second'
+    assert len({first, 'second', name_for('$share/h/t', '.v>3'), name_for('$share/g/u', '.v>3')}) == 4
+    assert name_for('$share/g/t', '.v>3') == 'second'
+    browser.type('#worker-name', ' ')
+    assert name_for('$share/g/t', '.v>4') == first
+    check_accessibility()
+
+    open_page(address)
+    open_snippets()
+    assert name_for('$share/g/t', '.v>1') == first, 'after a reload'
+    browser.run('localStorage.clear()')
+    open_page(address)
+    open_snippets()
+    assert name_for('$share/g/t', '.v>1') != first, 'in another browser'
+
+
+@pytest.mark.parametrize('remedy', ['remove', 'skip'])
+def test_trials_cost_no_jobs(remedy):
+    def publish(jobs):
+        Client(broker).publish([('orders', f'{{"amount":500,"job":"{job}"}}') for job in jobs], qos=1)
+
+    skip = 'plugin_opt_offline_members skip'
+    broker = start(plugin_options=CONTROL + (skip + '\n' if remedy == 'skip' else ''))
+    open_page(broker.address + '#topic=$share/workers/orders&filter=.amount>0')
+    open_snippets()
+    says('#uses', skip)
+    browser.type('#worker-name', """Zoë's "trial" \\ $1""")
+    for i, (name, interpreter) in enumerate(INSTALLED):
+        offer('$share/workers/orders', f'.amount>{100 - i}')
+        program = Program([*interpreter, snippet(name)])
+        await_filters(broker, 1, f'.amount>{100 - i}')
+        publish('ab')
+        program.prints('"job":"a"')
+        program.prints('"job":"b"')
+        program.kill()
+
+    if remedy == 'remove':
+        subprocess.run(['sh', '-c', texts('[data-name="Remove a trial"] pre')[0]], env=PROGRAMS, check=True)
+    browser.type('#worker-name', 'second')
+    says('#uses', 'second')
+    program = Program([*interpreter, snippet(name)])
+    await_filters(broker, 1 if remedy == 'remove' else 2, 'second')
+    publish('cdef')
+    for job in 'cdef':
+        program.prints(f'"job":"{job}"')
 
 
 def test_says_what_a_target_cannot_do():

@@ -38,9 +38,25 @@ function showSnippets(subscription) {
     showItems($('targets'), TARGET_NAMES.map(targetTab));
     $('target').ariaLabel = chosenTarget;
     for (const part of all('[data-targets]')) part.hidden = !part.dataset.targets?.split(',').includes(chosenTarget);
-    show($('uses'), ...TARGETS[chosenTarget](subscription));
+    const isWorker = isShared(subscription.topic) && chosenTarget != 'Home Assistant';
+    show($('uses'), ...TARGETS[chosenTarget](subscription), ...(isWorker ? [removalRow(subscription)] : []));
+    if (isWorker) $('snippet-user-label').hidden = false;
+    $('worker-name-label').hidden = !isWorker;
+    showWorkerName(subscription);
     $('entry-user-label').hidden = !$('uses').querySelector('[data-name="Default filter"]');
 }
+
+/** @param {Subscription} subscription */
+function showWorkerName(subscription) {
+    const field = input('worker-name');
+    field.placeholder = proposedWorkerName(subscription);
+    const name = typedWorkerNames.get(subscription.topic) ?? field.placeholder;
+    if (field.value != name) field.value = name;
+}
+
+$('worker-name').oninput = () => {
+    if (offered) typedWorkerNames.set(offered.topic, input('worker-name').value);
+};
 
 $('targets').onkeydown = (event) => {
     const at = TARGET_NAMES.indexOf(chosenTarget);
