@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The sidebar of manual.html, and its search. It finds headings, and the terms that scripts/render_manual.py has marked.
+ * The sidebar of manual.html, and its search. It finds headings and the terms that scripts/render_manual.py has marked,
+ * and then the text.
  */
 'use strict';
 
@@ -8,8 +9,9 @@
 
 const MAX_FOUND = 50;
 
-/** In lower case, with a blank before each word, and without punctuation. @param {string} text */
-const searchable = (text) => (' ' + text.toLowerCase()).replace(/[^\p{L}\p{N}]+/gu, ' ').trimEnd();
+/** In lower case, with a blank before each word, and without punctuation. An escape keeps its %. @param {string} text */
+const searchable = (text) =>
+    (text.toLowerCase().match(/(%(?=\d))?[\p{L}\p{N}]+/gu) ?? []).map((word) => ' ' + word).join('');
 
 /** @param {Element | null | undefined} page */
 const sidebarLinkTo = (page) => all('#pages a').find((link) => link.getAttribute('href') == '#' + page?.id);
@@ -38,16 +40,44 @@ function placesIn(page) {
     ];
 }
 
-const places = all('.page').flatMap(placesIn);
+/**
+ * Each heading with the words of its section.
+ * @param {HTMLElement} page
+ * @returns {Place[]}
+ */
+function sectionsIn(page) {
+    const [whole] = placesIn(page);
+    const sections = [{...whole, words: ''}];
+    for (const part of page.querySelectorAll('main > *')) {
+        const text = part.textContent ?? '';
+        if (part.matches('h2, h3, h4')) sections.push({...whole, id: part.id, title: text, words: ''});
+        sections[sections.length - 1].words += searchable(text);
+    }
+    return sections;
+}
 
-/** Each typed word must begin a word. Exact matches come first, and then the order is the sidebar's. @param {string} query */
+const places = all('.page').flatMap(placesIn);
+/** @type {Place[] | undefined} made at the first search, so that the page opens quickly */
+let sections;
+
+/**
+ * Each typed word must begin a word. Headings come first, an exact one before the others. Then come the sections with
+ * the words side by side, and then those that have them anywhere. Otherwise the order is the sidebar's.
+ * @param {string} query
+ */
 function findPlaces(query) {
     const wanted = searchable(query.replace(/(?<=\w)\(.*/, '')); /* AGE(.time) finds AGE */
     if (wanted == '') return [];
     const beginnings = wanted.split(/(?= )/);
-    return places
-        .filter(({words}) => beginnings.every((beginning) => words.includes(beginning)))
-        .sort((a, b) => Number(b.words == wanted) - Number(a.words == wanted));
+    const hasAll = (/** @type {Place} */ {words}) => beginnings.every((beginning) => words.includes(beginning));
+    sections ??= all('.page:not([id$="CHANGELOG.md"])').flatMap(sectionsIn);
+    const found = [
+        ...places.filter(({words}) => words == wanted),
+        ...places.filter(hasAll),
+        ...sections.filter(({words}) => words.includes(wanted)),
+        ...sections.filter(hasAll),
+    ];
+    return [...new Map(found.map((place) => [place.id, place])).values()];
 }
 
 function showFound() {
@@ -56,9 +86,7 @@ function showFound() {
     const links = found
         .slice(0, MAX_FOUND)
         .map(({id, title, page}) => make('a', {href: '#' + id}, title, make('small', page == title ? '' : page)));
-    const summary = found.length
-        ? howMany(links.length, found.length, 'result')
-        : 'No heading, setting or function has these words.';
+    const summary = found.length ? howMany(links.length, found.length, 'result') : 'No page has these words.';
     show($('n-found'), query && summary);
     show($('found'), ...links);
     $('pages').hidden = query != '';
