@@ -16,6 +16,23 @@ test('formats-doubles',
     timeout: 120,
 )
 
+test('formats-protobuf',
+    executable('test_protobuf', 'test_protobuf.c', dependencies: [test_support_dep, failing_memory_dep, config_dep]),
+    suite: 'unit',
+    protocol: 'tap',
+    timeout: 120,
+)
+
+decode_protobuf = executable('decode_protobuf', 'decode_protobuf.c', dependencies: formats_dep)
+test('formats-protobuf_json', pytest,
+    args: files('protobuf_json.py'),
+    env: {'TEST_DECODE': decode_protobuf.full_path()},
+    depends: decode_protobuf,
+    suite: 'unit',
+    protocol: 'tap',
+    timeout: 300,
+)
+
 node = find_program('node', required: false)
 if node.found()
     test('formats-peer', node,
