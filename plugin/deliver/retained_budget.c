@@ -13,7 +13,17 @@ enum {
     FREE_BYTES = 8000,   /* not charged for each message: sending it unfiltered takes as long */
     OPERATOR_BYTES = 16, /* an operator takes as long as reading this many bytes */
     DECODING_BYTES = 10, /* decoding one byte, of Sparkplug for example, takes as long as reading this many */
+    EXPANDED_BYTES = 2,  /* a byte of JSON that is made from Protobuf is written, and then read */
 };
+
+/* Only decoding tells how far a Protobuf message expands; the filter then uses that result. Once the client has missed a
+ * message, assume much, so that messages are not decoded only to be held back. */
+static uint64_t expansion_of(const struct retained_budget *budget, const struct format_input *input) {
+    if (formats_type(input->formats, input->topic) == NULL) {
+        return 0;
+    }
+    return EXPANDED_BYTES * (budget->has_missed ? budget->max_payload_bytes : formats_measure(input));
+}
 
 /* Estimate the work of `filter` on a message, in bytes. The payload is parsed once, and each search in the filter may
  * scan all of the payload and the properties. */
@@ -23,9 +33,10 @@ static uint64_t bytes_to_read(const struct retained_budget *budget, const struct
                          (sf_filter_path(filter, 0, NULL) != NULL || sf_filter_delivery(filter) != NULL);
     uint64_t searches = sf_filter_searches(filter);
     uint64_t payload = reads_payload ? check->payloadlen : 0;
-    const struct format_input input = {decoding_formats(), check->topic, {check->payload, check->payloadlen}};
-    if (formats_cover(&input)) {
-        payload *= DECODING_BYTES;
+    const struct format_input input = {
+        decoding_formats(), check->topic, {check->payload, check->payloadlen}, check->retain};
+    if (reads_payload && formats_cover(&input)) {
+        payload = DECODING_BYTES * payload + expansion_of(budget, &input);
     }
     uint64_t text = searches == 0 ? 0 : payload + property_size(check->properties).bytes;
     return payload + searches * text + OPERATOR_BYTES * sf_filter_operators(filter);
@@ -35,6 +46,7 @@ bool retained_budget_allows(struct retained_budget *budget, const struct sf_filt
                             const struct mosquitto_evt_acl_check *check) {
     if (budget->client != check->client) {
         budget->client = check->client;
+        budget->has_missed = false;
         budget->bytes = 0;
     }
     uint64_t bytes = bytes_to_read(budget, filter, check);
@@ -43,6 +55,7 @@ bool retained_budget_allows(struct retained_budget *budget, const struct sf_filt
         budget->bytes += charge;
         return true;
     }
+    budget->has_missed = true;
     if (budget->n_held_back++ == 0) {
         log_text(budget->first_client, mosquitto_client_id(check->client));
     }
