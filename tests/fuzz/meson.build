@@ -20,6 +20,8 @@ fuzz_targets = {
     'rule': [files('fuzz.c', 'fuzz_rule.c'), []],
     'throttle': [files('fuzz.c', 'fuzz_throttle.c'), []],
     'sparkplug': [files('fuzz.c', 'fuzz_sparkplug.c'), []],
+    'proto_schema': [files('fuzz.c', 'proto_world.c', 'fuzz_proto_schema.c'), []],
+    'proto_message': [files('fuzz.c', 'proto_world.c', 'fuzz_proto_message.c', '../support/protobuf_text.c'), []],
 }
 if get_option('cli')
     fuzz_targets += {
