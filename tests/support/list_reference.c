@@ -41,6 +41,7 @@ static const char *const expressions[] = {
     "sql:ANY(.a[*][*] = 'x')",
 };
 enum { N_FILTERS = sizeof expressions / sizeof expressions[0] };
+enum { MAX_BYTES_FOR_ANY = 500 }; /* the reference reads the payload again for each element */
 
 /* They live until the program ends, so that each payload meets what the one before has left. */
 static struct sf_filter *filters[N_FILTERS];
@@ -74,6 +75,9 @@ const char *list_disagreement(const char *payload, size_t bytes) {
     must(engine_bind(message, &source));
     for (size_t k = 0; k < N_FILTERS; k++) {
         const size_t i = (bytes + k) % N_FILTERS; /* the first selector on a list indexes it */
+        if (bytes > MAX_BYTES_FOR_ANY && strstr(expressions[i], "ANY") != NULL) {
+            continue;
+        }
         const enum sf_truth truth = sf_eval(filters[i], message);
         const bool is_repeated = sf_repeated_name(filters[i], message) != NULL;
         if (truth != ref_eval(references[i], &source) ||
