@@ -158,6 +158,28 @@ def test_refusal_is_printed(setting, complaint):
         Program(command).prints(complaint)
 
 
+def test_after_a_refused_login_a_program_goes_on_or_fails():
+    broker = start()
+    open_page(broker.address)
+    offer('t', '.v>1')
+    commands = [[*interpreter, snippet(name)] for name, interpreter in INSTALLED]
+    browser.leave()
+    broker.stop()
+    text, broker.text = broker.text, broker.text.replace(ANONYMOUS, '')
+    broker.start()
+    programs = [Program(command) for command in commands]
+    for program in programs:
+        program.prints('Not authorized')
+    broker.stop()
+    broker.text = text
+    broker.start()
+    for (name, _), program in zip(INSTALLED, programs):
+        if name == 'MQTT.js':
+            await_filters(broker, 1)
+        else:
+            assert program.process.wait() != 0, name
+
+
 def names_in_all_tabs():
     names = [re.search(r'(-i |client_?[iI]d\W+)([\w-]+)', snippet(target))[2] for target in (*CODE, 'Telegraf')]
     session = {'qos': 1, 'persistent_session': True, 'client_id': names[-1]}
