@@ -18,7 +18,7 @@ const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
 const SCRIPTS =
-    'dom mqtt subscription fields conditions choices changes message feed history scopes ' +
+    'dom mqtt subscription fields conditions choices same-element changes message feed history scopes ' +
     'menu-items boxes answers preview';
 for (const name of SCRIPTS.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
@@ -143,6 +143,71 @@ const [LEAK, POWER, T, H, BARE] = [
     'cellar/temperature $payload',
 ];
 const NEW_LEAK = 'New alarm: #?becomes&.water_leak=true';
+
+function checkSameElement() {
+    publish('cam', '{"id":1,"d":[{"label":"person","conf":0.9,"x y":1}],"zones":["porch"]}');
+    const [LABEL, CONF] = ['cam .d[0].label', 'cam .d[0].conf'];
+    const sure = {isAny: true, relation: '>', value: '0.8'};
+    const both = "ANY(.d[*].label = 'person' AND .d[*].conf > 0.8)";
+    const apart = '.d[*].label=person&.d[*].conf>0.8';
+    const question = [`In the same element: cam?sql:${both}`, `In any elements: cam?${apart}`];
+    // prettier-ignore
+    checkExamples([
+        ['cam?.d[*].label=person', CONF, 'condition', sure, question],
+        ['cam?.d[*].label=person&.d[0].conf>0.8', CONF, 'condition', {isAny: true}, question],
+        ['cam?becomes&.d[*].label=person', CONF, 'once', sure, ['New alarm: cam?becomes&.d[*].conf>0.8',
+            `Both at once, in the same element: cam?becomes&sql:${both}`, `Both at once, in any elements: cam?becomes&${apart}`]],
+        [`cam?sql:${both} AND .id = 1`, 'cam .d[0].x%20y', 'condition', {isAny: true}, [
+            `In the same element: cam?sql:.id = 1 AND ${both.slice(0, -1)} AND .d[*]."x y" < 1)`,
+            `In any elements: cam?sql:${both} AND .id = 1 AND .d[*]."x y" < 1`]],
+        // An edit asks nothing, and neither does another list or "this element".
+        [`cam?sql:${both}`, CONF, 'condition', {value: '0.5'}, `cam?sql:${both.replace('0.8', '0.5')}`],
+        [`cam?${apart}`, CONF, 'condition', {value: '0.5'}, `cam?${apart.replace('0.8', '0.5')}`],
+        ['cam?.zones[*]=porch', CONF, 'condition', sure, 'cam?.zones[*]=porch&.d[*].conf>0.8'],
+        ['cam?.d[*].label=person', CONF, 'condition', {}, 'cam?.d[*].label=person&.d[0].conf<0.9'],
+        [`cam?sql:${both}`, CONF, 'condition', {isAny: false}, `cam?sql:${both} AND .d[0].conf > 0.8`],
+        // No element has two labels.
+        [`cam?sql:${both}`, LABEL, 'condition', {value: 'car'}, [`Replace it: cam?sql:${both.replace('person', 'car')}`,
+            `Both at once: cam?sql:${both} AND .d[*].label = 'car'`, 'New filter: cam?.d[*].label=car']],
+    ]);
+    const cautionOf = (filter, place, changes) =>
+        point(menuAt({topic: 'cam', filter}, place), 'condition', changes).caution;
+    assert.strictEqual(cautionOf('.d[*].conf>0.8', LABEL, {isAny: true, relation: '!='}), '');
+    assert.match(cautionOf(apart, CONF, {}), /Different elements/);
+    assert.match(cautionOf('.d[*].label=a%00b', CONF, sure), /Different elements/, 'SQL cannot say this');
+}
+
+/** The tool judges both spellings. */
+function checkClausesInSql() {
+    const values = ['5', '5.0', '"5"', '"008"', '7', 'true', '"it\'s"', '"a&b #+"', '12345678901234567890', 'null'];
+    const payloads = values.flatMap((v) => [`{"v":${v},"5 .x":${v},"e":[{"n":"a.b","v":${v}},{"n":2,"v":${v}}]}`, v]);
+    const matches = (filter) => {
+        const expression = page.subscriptionOf('', filter).expression;
+        const {stdout, stderr} = spawnSync(tool, ['grep', expression], {
+            input: payloads.join('\n') + '\n',
+            encoding: 'utf8',
+        });
+        return stdout || assert.fail(`${filter}: ${stderr}`);
+    };
+    const clauses = [
+        '.v=5',
+        '.v==008',
+        '.v>=5',
+        '.v=true',
+        ".v!=it's",
+        '.v=a%26b #+',
+        '.v=12345678901234567890',
+        '.5%20%2Ex=7',
+        '$payload.v=7',
+        '.e[n:a.b].v=7',
+        '.e[n:2].v=7',
+        '$payload=5',
+        '$payload_bytes=1',
+    ];
+    for (const clause of clauses)
+        assert.strictEqual(matches('sql:' + page.clauseInSql(clause)), matches(clause), clause);
+    assert.strictEqual(page.clauseInSql('device-type=5'), `"device-type" = '5'`);
+}
 
 const cases = {
     'switches and buttons pass a throttle': () =>
@@ -527,6 +592,8 @@ const cases = {
         ])
             assert.strictEqual(outcomeOf('#?' + filter, place, name, {}), '#?' + filter);
     },
+    'the same element of a list': checkSameElement,
+    'a filter that becomes SQL keeps its meaning': checkClausesInSql,
     'random clicks': clickAtRandom,
 };
 
@@ -541,7 +608,7 @@ function pick(list) {
 
 /** A reader of its own, for the simple filters that the menus write. */
 function read(filter) {
-    const [head, sql] = filter.split(/(?:^|&)sql:/);
+    const [head, sql] = filter.replace(/ANY\((.*?)\)/g, '$1').split(/(?:^|&)sql:/);
     const clauses = head.split('&').filter(Boolean);
     const conditions = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(' AND ') ?? [])].map(
         (text) => {

@@ -594,6 +594,25 @@ def test_menu_builds_what_it_shows() -> None:
     has_value('#filter', 'becomes&per:.id&.cells[*]<3')
 
 
+def test_conditions_on_the_same_element() -> None:
+    def camera(*seen: tuple[str, float]) -> Message:
+        return 'cam/door', json.dumps({'d': [{'label': label, 'conf': conf} for label, conf in seen]})
+
+    open_house([camera(('person', 0.4), ('car', 0.9)), camera(('car', 0.5)), camera(('person', 0.9), ('car', 0.95))])
+    user = Mouse()
+    user.value('cam/door', 'person')
+    user.click('[name=element][value=any]')
+    user.choose('condition')
+    says('#delivered', '2 would')
+    user.row('#payload', 'conf')
+    user.click('[name=element][value=any]')
+    user.click('[name=relation][value=">"]')
+    user.type('#threshold', '0.8')
+    user.choose('condition', answer='add-same')
+    says('#delivered', '1 would')
+    says('#parts', "in the same element, .d[*].label is 'person' and .d[*].conf is above 0.8")
+
+
 def test_enter_builds_only_what_is_previewed() -> None:
     open_house()
     user = Mouse()

@@ -68,10 +68,17 @@ const withoutStrings = (expression) => expression.replace(/'[^']*'|"[^"]*"/g, (t
 
 /** The conditions that AND joins. An expression that is not so simple stays whole. @param {string} expression of SQL */
 function conjunctsOf(expression) {
-    const bare = withoutStrings(expression);
+    const bare = withoutStrings(expression).replace(/\bANY\s*\([^()]*\)/gi, (any) => '_'.repeat(any.length));
     if (/\s(OR|BETWEEN)\s|[()]/i.test(bare)) return [expression];
     const joints = [...bare.matchAll(/\sAND(?=\s|$)/gi)].map(({index = 0}) => index);
     return [-4, ...joints].map((joint, i) => expression.slice(joint + 4, joints[i]));
+}
+
+/** The conditions of an ANY that has only AND. Undefined for any other condition. @param {string} condition of SQL */
+function insideAny(condition) {
+    const bare = withoutStrings(condition);
+    if (!/^ANY\s*\([^()]*\)$/i.test(bare) || /\sOR\s/i.test(bare)) return undefined;
+    return conjunctsOf(condition.slice(condition.indexOf('(') + 1, -1)).map((text) => text.trim());
 }
 
 /**
@@ -155,9 +162,12 @@ function endOfAlarm({options, conditions, dialect}) {
  * An option or a condition in plain words.
  * @param {string} part
  * @param {Parts} parts of its filter
+ * @returns {string}
  */
 function inWords(part, parts) {
     const {options, dialect} = parts;
+    const inside = dialect == 'sql' && insideAny(part);
+    if (inside) return 'in the same element, ' + inside.map((condition) => inWords(condition, parts)).join(' and ');
     if (!options.includes(part)) {
         const {name, relation = '', value} = comparisonIn(part, dialect) ?? {};
         const words = RELATIONS[relation] ? `${name} ${RELATIONS[relation]} ${value}` : part;

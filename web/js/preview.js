@@ -81,14 +81,16 @@ function cautionFor(menu, item, {topic, filter}) {
     const {nTopics = 0, nWithField = 0} = scopes.find((scope) => scope.topic == withoutGroup(topic)) ?? {};
     const passesOthers =
         item.passesOthers && !optionIn(filter, /^(changed|get):/) && partsOf(filter).conditions.length == 0;
-    const excluded =
-        comparison?.any && comparisonsOf(partsOf(filter), comparison.any).find(({relation}) => relation == '!=');
+    const ofAny = comparison?.any ? comparisonsOf(partsOf(filter), comparison.any) : [];
+    const excluded = ofAny.some(({relation, condition}) => relation == '!=' && !insideAny(condition));
+    const isApart = comparison?.any && conditionsOnList(partsOf(filter), comparison.any).length > 1;
     return [
         field &&
             passesOthers &&
             nTopics > nWithField &&
             `It also delivers ${counted(nTopics - nWithField, 'topic')} without ${plainText(field.path)}.`,
         excluded && 'With "is not", no element may have this value.',
+        isApart && 'Different elements of the list can meet these conditions.',
         mixingCaution(menu, filter),
     ]
         .filter(Boolean)
