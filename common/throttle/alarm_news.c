@@ -5,14 +5,7 @@
 
 /* Whether the filter has fields, and can read them all. */
 static bool reads_its_fields(const struct sf_filter *filter, struct sf_message *content) {
-    size_t n = 0;
-    for (uint32_t field; (field = sf_filter_field(filter, n)) != SF_NO_FIELD; n++) {
-        struct sf_text text;
-        if (sf_read_text(content, field, &text.data, &text.bytes) == SF_CONTENT_UNREADABLE) {
-            return false;
-        }
-    }
-    return n > 0;
+    return sf_filter_field(filter, 0) != SF_NO_FIELD && !sf_filter_cannot_read(filter, content);
 }
 
 /* A text like "[OK]" counts as broken JSON once any client's filter has a path. A filter on $payload still reads it. */
@@ -23,8 +16,7 @@ static bool is_unreadable(const struct throttle *throttle, const struct throttle
 }
 
 /* Whether the payload or a field of `changed` is a word for a missing reading, as gateways send for a dead sensor. */
-static bool lacks_reading(const struct sf_delivery *delivery,
-                          const struct throttle_message *message) {
+static bool lacks_reading(const struct sf_delivery *delivery, struct throttle_message *message) {
     for (size_t i = delivery->starts[SF_LIST_CHANGED]; i < delivery->starts[SF_LIST_CHANGED + 1];
          i++) {
         struct sf_text text;
@@ -34,7 +26,7 @@ static bool lacks_reading(const struct sf_delivery *delivery,
             return true;
         }
     }
-    return sf_payload_is_no_reading((struct sf_text){message->payload, message->payload_bytes});
+    return sample_is_no_reading(message);
 }
 
 enum alarm_news alarm_news_of(const struct throttle *throttle, struct throttle_message *message,

@@ -5,6 +5,8 @@
  * `partial`. */
 #include "common/throttle/becomes.h"
 
+#include "common/throttle/filter_cache.h"
+
 #include <string.h>
 
 /* ---- the results of the comparisons ------------------------------------------------------------------------------ */
@@ -30,7 +32,7 @@ struct results {
     uint64_t *words; /* as in a record */
     bool is_waiting;
     const struct sf_comparison_update *updates;
-    struct sf_comparison_update uncached[SF_MAX_COMPARISON_WORDS];
+    struct sf_comparison_update evidence[SF_MAX_COMPARISON_WORDS]; /* for read_evidence */
 };
 
 /* Read the message. `record` may be NULL if the caller sets results->words. */
@@ -40,7 +42,13 @@ static inline void read_results(struct results *results, const struct throttle *
     results->n = sf_comparison_words(throttle->delivery);
     results->words = record == NULL ? NULL : record->words;
     results->is_waiting = record != NULL && record->deferral != NULL;
-    results->updates = sample_comparisons(throttle->delivery, message, results->uncached);
+    bool is_stale;
+    struct sf_comparison_update *updates =
+        filter_cache_take(throttle->delivery, CACHED_UPDATES, message, &is_stale);
+    if (is_stale) {
+        sf_comparisons_read(throttle->delivery, message->content, updates);
+    }
+    results->updates = updates;
 }
 
 /* Whether the expression is true with the results. */
@@ -355,20 +363,22 @@ void becomes_take_end(struct throttle *throttle, struct throttle_message *messag
  * false. Returns whether the message has any of these in place of a result. */
 static bool read_evidence(struct results *results, const struct throttle *throttle,
                           struct throttle_message *message) {
-    uint64_t lacking[SF_MAX_COMPARISON_WORDS];
+    bool is_stale;
+    uint64_t *lacking = filter_cache_take(throttle->delivery, CACHED_LACKING, message, &is_stale);
+    if (is_stale) {
+        sf_comparisons_lack_readings(throttle->delivery, message->content,
+                                     sample_is_no_reading(message), lacking);
+    }
     bool lacks_any = false;
     read_results(results, throttle, NULL, message);
-    sf_comparisons_lack_readings(throttle->delivery, message->content,
-                                 (struct sf_text){message->payload, message->payload_bytes},
-                                 lacking);
     for (size_t i = 0; i < results->n; i++) {
         struct sf_comparison_update update = results->updates[i];
         const uint64_t unproven = update.nulled | (lacking[i] & ~update.set & ~update.kept);
         lacks_any |= unproven != 0;
         update.kept |= unproven;
-        results->uncached[i] = update;
+        results->evidence[i] = update;
     }
-    results->updates = results->uncached;
+    results->updates = results->evidence;
     return lacks_any;
 }
 

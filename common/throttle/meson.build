@@ -8,6 +8,7 @@ throttle_sources = files(
     'alarm_news.c',
     'becomes.c',
     'carrier.c',
+    'filter_cache.c',
     'names.c',
     'pace.c',
     'peers.c',

@@ -403,8 +403,7 @@ pace_numbers(struct throttle *throttle, struct record *record, struct throttle_m
         record->epoch = throttle->epoch & MAX_EPOCH;
         record->is_delivered = false;
     }
-    struct readings uncached;
-    const struct readings *readings = results_read(throttle, message, &uncached);
+    const struct readings *readings = results_read(throttle, message);
     const bool follows_pause = record->deferral == NULL && !is_running(throttle, record, now_ms);
     if (follows_pause && readings->numbers != 0 && has_interval(throttle, record)) {
         record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
@@ -432,10 +431,9 @@ pace_numbers(struct throttle *throttle, struct record *record, struct throttle_m
 static bool only_count(struct throttle *throttle, struct record *record,
                        struct throttle_message *message, const struct sample *sample,
                        uint64_t now_ms) {
-    struct readings uncached;
     return !message->is_replay && !skips_interval(throttle, message) &&
            carrier_defer(throttle, record, message, sample,
-                         results_read(throttle, message, &uncached), record->deferral->due_ms,
+                         results_read(throttle, message), record->deferral->due_ms,
                          now_ms) == THROTTLE_OK;
 }
 

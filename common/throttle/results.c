@@ -2,6 +2,7 @@
 #include "common/throttle/results.h"
 
 #include "common/throttle/carrier.h"
+#include "common/throttle/filter_cache.h"
 #include "common/throttle/reason.h"
 
 #include <stdlib.h>
@@ -33,26 +34,22 @@ static void report_fault(const struct throttle *throttle, const struct throttle_
 }
 
 static const struct readings *read_once(const struct throttle *throttle,
-                                        struct throttle_message *message,
-                                        struct readings *uncached) {
-    struct sample_cache *cache = message->cache;
-    struct readings *readings = cache == NULL ? uncached : &cache->readings;
-    if (cache == NULL || cache->aggregated != throttle->delivery) {
+                                        struct throttle_message *message) {
+    bool is_stale;
+    struct readings *readings =
+        filter_cache_take(throttle->delivery, CACHED_READINGS, message, &is_stale);
+    if (is_stale) {
         aggregates_read(throttle->delivery, message->content, readings);
-    }
-    if (cache != NULL) {
-        cache->aggregated = throttle->delivery;
     }
     return readings;
 }
 
-const struct readings *results_read(struct throttle *throttle, struct throttle_message *message,
-                                    struct readings *uncached) {
+const struct readings *results_read(struct throttle *throttle, struct throttle_message *message) {
     static const struct readings nothing;
     if (message->is_replay) {
         return &nothing;
     }
-    const struct readings *readings = read_once(throttle, message, uncached);
+    const struct readings *readings = read_once(throttle, message);
     if ((readings->unreadable | readings->decoded | readings->lists) != 0) {
         report_fault(throttle, message, readings);
     }
@@ -61,9 +58,8 @@ const struct readings *results_read(struct throttle *throttle, struct throttle_m
 }
 
 void results_report_unread(struct throttle *throttle, struct throttle_message *message) {
-    struct readings uncached;
     if (has_aggregates(throttle)) {
-        (void)results_read(throttle, message, &uncached);
+        (void)results_read(throttle, message);
     }
 }
 
@@ -96,8 +92,7 @@ void results_take_gaps(struct throttle *throttle, struct throttle_message *messa
     if (!has_aggregates(throttle) || message->is_replay) {
         return;
     }
-    struct readings uncached;
-    uint32_t gaps = read_once(throttle, message, &uncached)->gaps;
+    uint32_t gaps = read_once(throttle, message)->gaps;
     uint64_t key;
     if (gaps == 0 || !sample_key(throttle->delivery, throttle->records.host, message, &key)) {
         return;

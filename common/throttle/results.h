@@ -7,10 +7,9 @@
 
 #include "common/throttle/state.h"
 
-/* Read the fields of mean:, min: and max:. The answer is in the message's cache, or else in `uncached`. A replay has no
- * readings, because it is old, and can come any number of times. */
-const struct readings *results_read(struct throttle *throttle, struct throttle_message *message,
-                                    struct readings *uncached);
+/* Read the fields of mean:, min: and max:. The answer is in the filter's cache. A replay has no readings, because it is
+ * old, and can come any number of times. */
+const struct readings *results_read(struct throttle *throttle, struct throttle_message *message);
 
 /* A message is delivered without being read. Tell the host if it may have numbers. Any throttle may call this, even one
  * without aggregates. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/throttle/sample.h"
 
+#include "common/throttle/filter_cache.h"
 #include "filter/base/hash.h"
-#include "filter/base/number.h"
 
 #include <float.h>
 #include <math.h>
@@ -166,14 +166,6 @@ size_t sample_n_words(const struct sf_delivery *delivery) {
            (sf_delivery_n(delivery, SF_LIST_ONLY) > 0 ? 1 : 0);
 }
 
-/* False: the text is not a number. */
-static bool read_number(struct sf_text text, double *number_out) {
-    struct sf_number number = sf_number_parse(text);
-    bool is_number = number.kind != SF_NUMBER_NONE;
-    *number_out = is_number ? sf_number_to_real(number) : 0;
-    return is_number;
-}
-
 static bool has_by(const struct sf_delivery *delivery) {
     return delivery->by > 0 || delivery->by_percent > 0;
 }
@@ -181,11 +173,11 @@ static bool has_by(const struct sf_delivery *delivery) {
 /* With by:, a word is a double with all bits inverted. Other values are NaNs that contain their hash, and WORD_MISSING is
  * a NaN too. */
 static uint64_t numeric_word(const struct throttle_host *host, struct throttle_message *message,
-                             bool is_null, struct sf_text text) {
+                             uint32_t slot, bool is_null, struct sf_text text) {
     enum { NAN_BITS = 13 }; /* the highest, which are all set */
     double number;
     uint64_t bits;
-    if (!read_number(text, &number)) {
+    if (!sf_read_real(message->content, slot, &number)) {
         return hash_value(host, message, is_null, text) >> NAN_BITS;
     }
     memcpy(&bits, &number, sizeof bits);
@@ -214,7 +206,7 @@ static inline uint64_t *read_words(const struct sf_delivery *delivery,
         if (content == SF_CONTENT_MISSING) {
             *words++ = WORD_MISSING;
         } else if (list == SF_LIST_CHANGED && has_by(delivery)) {
-            *words++ = numeric_word(host, message, content == SF_CONTENT_NULL, text);
+            *words++ = numeric_word(host, message, delivery->slots[i], content == SF_CONTENT_NULL, text);
         } else {
             *words++ = word_of(host, message, content == SF_CONTENT_NULL, text);
         }
@@ -231,11 +223,11 @@ static bool is_empty_container(struct sf_text text) {
 }
 
 /* Whether a value triggers unless:. An empty text, list or object, false in any letter case, 0 and null do not. */
-static bool says_something(enum sf_content content, struct sf_text text) {
+static bool says_something(struct sf_message *message, uint32_t slot, enum sf_content content, struct sf_text text) {
     double number;
     bool is_there = content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER;
     return is_there && text.bytes > 0 && !sf_text_is_word(text, "false") &&
-           !is_empty_container(text) && (!read_number(text, &number) || number != 0);
+           !is_empty_container(text) && (!sf_read_real(message, slot, &number) || number != 0);
 }
 
 /* False: the payload cannot be read. */
@@ -249,7 +241,7 @@ static bool read_events(const struct sf_delivery *delivery, struct sf_message *m
         if (content == SF_CONTENT_UNREADABLE) {
             return false;
         }
-        sample->is_event |= says_something(content, text);
+        sample->is_event |= says_something(message, delivery->slots[i], content, text);
     }
     return true;
 }
@@ -389,30 +381,48 @@ static bool read_values(const struct sf_filter *filter, const struct throttle_ho
            (!needs_digests(delivery) || read_digests(delivery, host, message, sample_out));
 }
 
-static void copy_values(struct sample *to, const struct sample *from, size_t n_words) {
-    to->fields = from->fields;
-    to->is_event = from->is_event;
+static void keep_values(struct cached_values *cached, const struct sample *sample, size_t n_words) {
+    cached->fields = sample->fields;
+    cached->is_event = sample->is_event;
+    cached->n_words = (uint32_t)n_words;
     for (size_t i = 0; i < n_words; i++) {
-        to->words[i] = from->words[i];
+        cached->words[i] = sample->words[i];
+    }
+}
+
+static void recall_values(const struct cached_values *cached, struct sample *sample_out) {
+    sample_out->fields = cached->fields;
+    sample_out->is_event = cached->is_event;
+    for (size_t i = 0; i < cached->n_words; i++) {
+        sample_out->words[i] = cached->words[i];
     }
 }
 
 bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
                    struct throttle_message *message, struct sample *sample_out) {
-    struct sample_cache *cache = message->cache;
-    if (cache != NULL && cache->filter == filter) {
-        copy_values(sample_out, &cache->last, cache->n_words);
-        return true;
+    if (message->cache == NULL) {
+        return read_values(filter, host, message, sample_out);
     }
-    if (!read_values(filter, host, message, sample_out)) {
-        return false;
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    bool is_stale;
+    struct cached_values *cached = filter_cache_take(delivery, CACHED_VALUES, message, &is_stale);
+    if (is_stale) {
+        cached->is_readable = read_values(filter, host, message, sample_out);
+        if (cached->is_readable) {
+            keep_values(cached, sample_out, sample_n_words(delivery));
+        }
+    } else if (cached->is_readable) {
+        recall_values(cached, sample_out);
     }
-    if (cache != NULL) {
-        cache->filter = filter;
-        cache->n_words = sample_n_words(sf_filter_delivery(filter));
-        copy_values(&cache->last, sample_out, cache->n_words);
+    return cached->is_readable;
+}
+
+bool sample_is_no_reading(struct throttle_message *message) {
+    if (message->reading == READING_UNCHECKED) {
+        const struct sf_text payload = {message->payload, message->payload_bytes};
+        message->reading = sf_payload_is_no_reading(payload) ? READING_NONE : READING_POSSIBLE;
     }
-    return true;
+    return message->reading == READING_NONE;
 }
 
 void sample_unreadable(const struct sf_delivery *delivery, const struct throttle_host *host,
@@ -454,10 +464,8 @@ bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *word
 
 bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    struct sf_text text;
     double number;
-    (void)sf_read_text(message, sf_filter_field(filter, 0), &text.data, &text.bytes);
-    if (!read_number(text, &number)) {
+    if (!sf_read_real(message, sf_filter_field(filter, 0), &number)) {
         return false;
     }
     double distance = fabs(number - delivery->threshold);

@@ -31,16 +31,9 @@ enum {
     N_CACHED_HASHES = 512, /* nested objects overlap, so a message can have many long values */
 };
 
-/* The numbers of a message in the fields of spike:. */
-struct spike_numbers {
-    const struct sf_delivery *delivery; /* whose fields these are; NULL: nobody's */
-    uint64_t present;                   /* one bit for each field that has a number */
-    double of[SF_MAX_OPTION_FIELDS];
-};
-
-/* Results for the current message. The first subscription that needs one calculates it, and later ones reuse it. */
+/* Results for the current message that different filters share. The first one that needs a result calculates it. Equal
+ * filters share much more (filter_cache.h). */
 struct sample_cache {
-    const struct sf_filter *filter; /* whose values are in `last`; NULL: nobody's */
     uint64_t shape;                 /* sf_digest_shape; 0: not needed yet */
     size_t n_hashes;
     size_t n_digests;
@@ -53,21 +46,10 @@ struct sample_cache {
         size_t n_ignored;
         uint64_t digest;
     } digests[N_CACHED];
-    size_t n_words; /* of `last` */
-    struct sample last;
-    const struct sf_delivery *compared; /* whose comparisons are in `updates`; NULL: nobody's */
-    struct sf_comparison_update updates[SF_MAX_COMPARISON_WORDS];
-    const struct sf_delivery *aggregated; /* whose fields are in `readings`; NULL: nobody's */
-    struct readings readings;
-    struct spike_numbers spike;
 };
 
 /* Call this for each message, and when a filter was freed. Returns `cache`. */
 static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache) {
-    cache->filter = NULL;
-    cache->compared = NULL;
-    cache->aggregated = NULL;
-    cache->spike.delivery = NULL;
     cache->shape = 0;
     cache->n_hashes = 0;
     cache->n_digests = 0;
@@ -128,21 +110,8 @@ bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *word
 /* The number in a word of `changed` with by:. NaN: the field is missing, or is not a number. */
 double sample_number(uint64_t word);
 
-/* What the message says about the comparisons of `becomes`. The result is in its cache, or else in `uncached`. */
-static inline const struct sf_comparison_update *
-sample_comparisons(const struct sf_delivery *delivery, struct throttle_message *message,
-                   struct sf_comparison_update uncached[SF_MAX_COMPARISON_WORDS]) {
-    struct sample_cache *cache = message->cache;
-    if (cache == NULL) {
-        sf_comparisons_read(delivery, message->content, uncached);
-        return uncached;
-    }
-    if (cache->compared != delivery) {
-        sf_comparisons_read(delivery, message->content, cache->updates);
-        cache->compared = delivery;
-    }
-    return cache->updates;
-}
+/* Whether the payload is a word for a missing reading (sf_payload_is_no_reading). */
+bool sample_is_no_reading(struct throttle_message *message);
 
 /* Hysteresis: whether a message for which the expression is false is still closer to its threshold than by: says. */
 bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message);

@@ -4,6 +4,7 @@
  * of its message. Otherwise two fields that jump in turn would drop every message. */
 #include "common/throttle/spike.h"
 
+#include "common/throttle/filter_cache.h"
 #include "filter/base/number.h"
 
 #include <float.h>
@@ -29,7 +30,6 @@ static uint32_t slot_of(const struct sf_delivery *delivery, size_t field) {
 
 static void read_numbers(const struct sf_delivery *delivery, struct sf_message *content,
                          struct spike_numbers *numbers_out) {
-    numbers_out->delivery = delivery;
     numbers_out->present = 0;
     for (size_t i = 0; i < sf_delivery_n(delivery, SF_LIST_SPIKE); i++) {
         struct sf_text text;
@@ -43,12 +43,11 @@ static void read_numbers(const struct sf_delivery *delivery, struct sf_message *
     }
 }
 
-/* The result is in the message's cache, or else in `uncached`. */
-static const struct spike_numbers *read_once(const struct sf_delivery *delivery,
-                                             struct throttle_message *message,
-                                             struct spike_numbers *uncached) {
-    struct spike_numbers *numbers = message->cache == NULL ? uncached : &message->cache->spike;
-    if (message->cache == NULL || numbers->delivery != delivery) {
+static inline const struct spike_numbers *read_once(const struct sf_delivery *delivery,
+                                                    struct throttle_message *message) {
+    bool is_stale;
+    struct spike_numbers *numbers = filter_cache_take(delivery, CACHED_SPIKE, message, &is_stale);
+    if (is_stale) {
         read_numbers(delivery, message->content, numbers);
     }
     return numbers;
@@ -141,13 +140,13 @@ static void accept_numbers(struct record *record, const struct spike_numbers *nu
 }
 
 /* The fields that jump. A rounding error does not count: from 0.7 to 0.8 is not more than 0.1. */
-static uint64_t find_jumps(const struct record *record, const struct spike_numbers *numbers) {
+static uint64_t find_jumps(const struct sf_delivery *delivery, const struct record *record, const struct spike_numbers *numbers) {
     uint64_t jumps = 0;
     for (uint64_t rest = numbers->present & record->words[KNOWN]; rest != 0; rest &= rest - 1) {
         const size_t i = (size_t)__builtin_ctzll(rest);
         const double number = numbers->of[i], accepted = accepted_number(record, i);
         const double rounding = fabs(number) * DBL_EPSILON + fabs(accepted) * DBL_EPSILON;
-        if (fabs(number - accepted) - rounding > numbers->delivery->jumps[i]) {
+        if (fabs(number - accepted) - rounding > delivery->jumps[i]) {
             jumps |= UINT64_C(1) << i;
         }
     }
@@ -182,8 +181,7 @@ bool spike_take(struct throttle *throttle, struct throttle_message *message) {
     if (begins_anew && !message->is_replay) {
         spike_forget_topic(throttle, message);
     }
-    struct spike_numbers uncached;
-    const struct spike_numbers *numbers = read_once(throttle->delivery, message, &uncached);
+    const struct spike_numbers *numbers = read_once(throttle->delivery, message);
     uint64_t key;
     if (numbers->present == 0 ||
         !sample_key(throttle->delivery, throttle->records.host, message, &key)) {
@@ -193,7 +191,7 @@ bool spike_take(struct throttle *throttle, struct throttle_message *message) {
     if (record == NULL) {
         return false;
     }
-    const uint64_t jumps = begins_anew ? 0 : find_jumps(record, numbers);
+    const uint64_t jumps = begins_anew ? 0 : find_jumps(throttle->delivery, record, numbers);
     return message->is_replay ? take_replay(record, numbers, jumps)
                               : take_live(record, numbers, jumps);
 }
@@ -206,16 +204,15 @@ bool spike_find_jump(const struct throttle *throttle, struct throttle_message *m
         !sample_key(delivery, throttle->records.host, message, &key)) {
         return false;
     }
-    struct spike_numbers numbers;
-    read_numbers(delivery, message->content, &numbers);
+    const struct spike_numbers *numbers = read_once(delivery, message);
     const struct record *record = records_find(throttle->spikes, key);
-    const uint64_t jumps = record == NULL ? 0 : find_jumps(record, &numbers);
+    const uint64_t jumps = record == NULL ? 0 : find_jumps(delivery, record, numbers);
     if (jumps == 0) {
         return false;
     }
     const size_t i = (size_t)__builtin_ctzll(jumps);
     *jump_out = (struct spike_jump){.slot = slot_of(delivery, i),
-                                    .number = numbers.of[i],
+                                    .number = numbers->of[i],
                                     .accepted = accepted_number(record, i),
                                     .limit = delivery->jumps[i]};
     return true;

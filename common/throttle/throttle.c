@@ -6,6 +6,7 @@
 #include "common/throttle/alarm_memory.h"
 #include "common/throttle/becomes.h"
 #include "common/throttle/carrier.h"
+#include "common/throttle/filter_cache.h"
 #include "common/throttle/pace.h"
 #include "common/throttle/results.h"
 #include "common/throttle/silent.h"
@@ -26,8 +27,7 @@ static enum sf_content find_values(const struct throttle *throttle,
     if (message->has_values_for == throttle->filter) {
         return SF_CONTENT_TEXT;
     }
-    enum sf_content content =
-        sf_write_payload(throttle->filter, message->content, sf_write_nothing, NULL);
+    enum sf_content content = sf_find_payload(throttle->filter, message->content);
     if (content == SF_CONTENT_TEXT) {
         message->has_values_for = throttle->filter;
     }
@@ -460,8 +460,7 @@ enum throttle_outcome throttle_restore(struct throttle *throttle, struct throttl
     uint64_t due_ms =
         now_ms + (whole_s > 0 && !saved->keeps_time ? (uint64_t)whole_s * MS_PER_S : left_ms);
     if (has_aggregates(throttle)) {
-        struct readings uncached;
-        const struct readings *readings = results_read(throttle, message, &uncached);
+        const struct readings *readings = results_read(throttle, message);
         const enum throttle_outcome outcome =
             carrier_defer(throttle, record, message, &sample, readings, due_ms, now_ms);
         aggregates_begin(aggregates_of(throttle, record), delivery, now_ms);
@@ -509,7 +508,7 @@ void throttle_restore_due(struct throttle *throttle, struct throttle_message *me
 
 struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
                               struct throttle_budget *budget) {
-    struct throttle *throttle = calloc(1, sizeof *throttle);
+    struct throttle *throttle = filter_cache_reserve(filter) ? calloc(1, sizeof *throttle) : NULL;
     if (throttle != NULL) {
         throttle->filter = filter;
         throttle->delivery = sf_filter_delivery(filter);

@@ -40,43 +40,56 @@ static void write_object(const struct sf_delivery *delivery, struct sf_message *
     write(user, "}", 1);
 }
 
-/* The payload could not be decoded, and is not delivered. If the option is `get:.`, write the JSON that the decoder has
- * given in its place, if any. Otherwise the value is missing. */
-static enum sf_content write_substitute(const struct sf_filter *filter, struct sf_message *message,
-                                        sf_write_fn *write, void *user) {
+/* The payload could not be decoded, and is not delivered. Whether the option is `get:.`, and the decoder has given JSON
+ * in its place. */
+static bool has_substitute(const struct sf_filter *filter, const struct sf_message *message) {
     const struct sf_delivery *delivery = filter->delivery;
     bool is_property;
     const struct sf_text name =
         sf_filter_field_name(filter, delivery->slots[delivery->starts[SF_LIST_GET]], &is_property);
-    if (sf_delivery_n(delivery, SF_LIST_GET) > 1 || is_property ||
-        !sf_text_equal(name, (struct sf_text){".", 1}) || !message->has_read_payload ||
-        message->json.bytes == 0) {
-        return SF_CONTENT_MISSING;
+    return sf_delivery_n(delivery, SF_LIST_GET) == 1 && !is_property &&
+           sf_text_equal(name, (struct sf_text){".", 1}) && message->has_read_payload &&
+           message->json.bytes > 0;
+}
+
+/* With SF_CONTENT_TEXT and a single field, *text_out is the new payload. */
+static inline enum sf_content find_values(const struct sf_filter *filter, struct sf_message *message,
+                                          struct sf_text *text_out) {
+    const struct sf_delivery *delivery = filter->delivery;
+    if (delivery == NULL || sf_delivery_n(delivery, SF_LIST_GET) == 0) {
+        return SF_CONTENT_UNREADABLE;
     }
-    write(user, message->json.text, message->json.bytes);
-    return SF_CONTENT_TEXT;
+    enum sf_content found = SF_CONTENT_MISSING;
+    for (size_t i = delivery->starts[SF_LIST_GET]; i < delivery->starts[SF_LIST_GET + 1]; i++) {
+        const enum sf_content content =
+            sf_read_text(message, delivery->slots[i], &text_out->data, &text_out->bytes);
+        if (content == SF_CONTENT_UNREADABLE && message->decode != NULL) {
+            *text_out = sf_json_document(&message->json);
+            return has_substitute(filter, message) ? SF_CONTENT_TEXT : SF_CONTENT_MISSING;
+        }
+        if (content == SF_CONTENT_UNREADABLE) {
+            return content;
+        }
+        if (content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER) {
+            found = SF_CONTENT_TEXT;
+        }
+    }
+    return found;
+}
+
+enum sf_content sf_find_payload(const struct sf_filter *filter, struct sf_message *message) {
+    struct sf_text text;
+    return find_values(filter, message, &text);
 }
 
 enum sf_content sf_write_payload(const struct sf_filter *filter, struct sf_message *message,
                                  sf_write_fn *write, void *user) {
-    const struct sf_delivery *delivery = filter->delivery;
-    size_t n = delivery == NULL ? 0 : sf_delivery_n(delivery, SF_LIST_GET);
-    const uint32_t *slots = n == 0 ? NULL : delivery->slots + delivery->starts[SF_LIST_GET];
     struct sf_text text = {0};
-    enum sf_content found = n == 0 ? SF_CONTENT_UNREADABLE : SF_CONTENT_MISSING;
-    for (size_t i = 0; i < n && found != SF_CONTENT_UNREADABLE; i++) {
-        enum sf_content content = sf_read_text(message, slots[i], &text.data, &text.bytes);
-        found = content == SF_CONTENT_UNREADABLE                              ? content
-                : content == SF_CONTENT_MISSING || content == SF_CONTENT_NULL ? found
-                                                                              : SF_CONTENT_TEXT;
-    }
-    if (found == SF_CONTENT_UNREADABLE && n > 0 && message->decode != NULL) {
-        return write_substitute(filter, message, write, user);
-    }
-    if (found == SF_CONTENT_TEXT && n == 1) {
+    const enum sf_content found = find_values(filter, message, &text);
+    if (found == SF_CONTENT_TEXT && sf_delivery_n(filter->delivery, SF_LIST_GET) == 1) {
         write(user, text.data, text.bytes);
     } else if (found == SF_CONTENT_TEXT) {
-        write_object(delivery, message, write, user);
+        write_object(filter->delivery, message, write, user);
     }
     return found;
 }

@@ -11,6 +11,7 @@
 #define PLUGIN_PROJECTION_H
 
 #include "common/util/json_text.h"
+#include "common/util/text_buffer.h"
 #include "plugin/broker/broker.h"
 #include "plugin/deliver/projection_cache.h"
 #include "plugin/message/content.h"
@@ -33,6 +34,12 @@ struct projection {
     const struct sf_filter *filter; /* the filter that `text` was made for; NULL: `text` is not valid */
     enum sf_content found;          /* as sf_write_payload says */
     struct json_text text;
+    struct last_choice { /* a result of projection_find, valid until subscriptions->changes increases */
+        const struct session *session;
+        struct text_buffer topic;
+        uint64_t changes;
+        struct subscription *applying;
+    } last;
     struct projection_cache cache;
     time_t cleared_at_s;
     struct slips *slips;

@@ -101,6 +101,7 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
         bytes = bind_all(message, check, topic_bytes);
     }
     message->topic_bytes = topic_bytes;
+    message->needs_payload = true;
     if (decoding_version != 0) {
         decoding_bind(&message->decoding, message->bound, check);
     }
@@ -110,7 +111,9 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
 void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check) {
     message->decoding.input.topic = check->topic;
     message->decoding.input.payload.data = check->payload;
-    (void)sf_message_set_payload(message->bound, check->payload, check->payloadlen);
+    if (message->needs_payload) {
+        message->needs_payload = sf_message_set_payload(message->bound, check->payload, check->payloadlen);
+    }
 }
 
 bool message_init(struct message *message, struct sf_schema *schema) {

@@ -17,6 +17,7 @@ struct message {
     char *text; /* the topic, then the copied values */
     size_t text_capacity;
     size_t topic_bytes;
+    bool needs_payload; /* false: the engine has read the payload, or cannot read it */
     struct decoding decoding;
 };
 
@@ -35,6 +36,13 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
 /* Set the payload. Call this before each sf_eval, because the payload may have moved. The engine copies it only when a
  * filter reads it. */
 void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
+
+/* The same if `check` may be about another message, whose payload is as long and too long for filters. The engine still
+ * looks at how it begins. */
+static inline void message_change_payload(struct message *message, const struct mosquitto_evt_acl_check *check) {
+    message->needs_payload = true;
+    message_set_payload(message, check);
+}
 
 /* Whether the bound message has this topic. */
 static inline bool message_has_topic(const struct message *message, const char *topic) {

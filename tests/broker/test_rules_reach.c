@@ -237,6 +237,7 @@ static void test_too_much_to_read_is_denied(void) {
         }
         const struct publish messages[] = {
             {.topic = "t/1", .payload = "{\"a\":12}"},
+            {.topic = "t/1", .payload = "just text"}, /* as long as the next */
             {.topic = "t/1", .payload = "{\"a\":123}"},
             {.topic = "t/1", .payload = "{\"a\":"},
             {.topic = "t/1", .payload = "256", .user = user + 2},
@@ -246,7 +247,7 @@ static void test_too_much_to_read_is_denied(void) {
         for (size_t k = 0; k < N_ROWS(messages); k++) {
             client_publish(reader, &messages[k]);
         }
-        CHECK_ARRIVED(reader, reader, "{\"a\":12} 256 free");
+        CHECK_ARRIVED(reader, reader, "{\"a\":12} just text 256 free");
     }
 }
 

@@ -95,6 +95,30 @@ static void test_a_payload_in_utf16_may_have_the_field(void) {
     }
 }
 
+/* The first character decides, however much padding is before it, and even if the payload is too long. */
+static void test_the_first_character_after_padding(void) {
+    static const char padding[] = {' ', '\t', '\n', '\v', '\f', '\r', '\0', '\xFE', '\xFF'};
+    static const size_t lengths[] = {0, 1, 127, 128, 129, 255, 256, 300, 398};
+    open_fixture();
+    sf_schema_set_max_payload_bytes(fixture.schema, 100);
+    const struct sf_filter *filter = compile("sql:.a IS NULL");
+    for (size_t i = 0; i < N_ROWS(lengths); i++) {
+        char payload[400];
+        for (size_t at = 0; at < sizeof payload; at++) {
+            payload[at] = padding[at % sizeof padding];
+        }
+        payload[lengths[i] + 1] = '{';
+        for (int byte = 0; byte < 256; byte++) {
+            payload[lengths[i]] = (char)byte;
+            reset();
+            (void)sf_message_set_payload(fixture.message, payload, sizeof payload);
+            const bool is_object = byte == '{' || memchr(padding, byte, sizeof padding) != NULL;
+            CHECK(sf_eval(filter, fixture.message) == (is_object ? SF_UNKNOWN : SF_TRUE),
+                  "0x%02x after %zu bytes", (unsigned)byte, lengths[i]);
+        }
+    }
+}
+
 /* ---- which paths are looked for -------------------------------------------------------------- */
 
 /* Paths share steps, and steps are freed with the last one. */
@@ -239,6 +263,7 @@ int main(int argc, char **argv) {
         TEST(test_payload_is_not_kept_when_nobody_reads_it),
         TEST(test_payload_is_read_once),
         TEST(test_a_payload_in_utf16_may_have_the_field),
+        TEST(test_the_first_character_after_padding),
         TEST(test_paths_come_and_go),
         TEST(test_a_filter_tells_its_paths),
         TEST(test_limit_of_payload_bytes),
