@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "filter/eval/filter.h"
 #include "filter/json/json_walk.h"
 #include "filter/json/member.h"
 #include "filter/json/selector.h"
@@ -262,6 +263,22 @@ struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot) 
 
 bool sf_elements_are_cached(const struct sf_message *message, const struct sf_elements *elements) {
     return elements->epoch == message->elements->epoch;
+}
+
+size_t sf_filter_elements_read(const struct sf_filter *filter, const struct sf_message *message) {
+    if (!sf_message_is_bound(message) || !message->has_read_payload) {
+        return 0;
+    }
+    size_t most = 0;
+    for (uint32_t i = 0; i < filter->n_slots; i++) {
+        if (sf_fields_source(&message->schema->fields, filter->slots[i]) == SF_SOURCE_ELEMENTS) {
+            const struct sf_elements *list = &message->elements->fields[filter->slots[i]];
+            if (sf_elements_are_cached(message, list) && list->n_elements > most) {
+                most = list->n_elements;
+            }
+        }
+    }
+    return most < SF_MAX_ELEMENTS ? most : SF_MAX_ELEMENTS;
 }
 
 void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t element,

@@ -11,8 +11,6 @@
 #include "filter/base/buffer.h"
 #include "filter/eval/message.h"
 
-enum { SF_MAX_ELEMENTS = 256 };
-
 struct sf_elements {
     uint64_t epoch;      /* of the cache when they were found */
     uint32_t n;          /* how many values there are */

@@ -53,8 +53,8 @@ static bool has_substitute(const struct sf_filter *filter, const struct sf_messa
 }
 
 /* With SF_CONTENT_TEXT and a single field, *text_out is the new payload. */
-static inline enum sf_content find_values(const struct sf_filter *filter, struct sf_message *message,
-                                          struct sf_text *text_out) {
+static inline enum sf_content find_values(const struct sf_filter *filter,
+                                          struct sf_message *message, struct sf_text *text_out) {
     const struct sf_delivery *delivery = filter->delivery;
     if (delivery == NULL || sf_delivery_n(delivery, SF_LIST_GET) == 0) {
         return SF_CONTENT_UNREADABLE;

@@ -14,6 +14,7 @@ enum {
     OPERATOR_BYTES = 16, /* an operator takes as long as reading this many bytes */
     DECODING_BYTES = 10, /* decoding one byte, of Sparkplug for example, takes as long as reading this many */
     EXPANDED_BYTES = 2,  /* a byte of JSON that is made from Protobuf is written, and then read */
+    FREE_STEPS = 8,      /* comparisons and calculations for each element that are free, even in the longest list */
 };
 
 /* Only decoding tells how far a Protobuf message expands; the filter then uses that result. Once the client has missed a
@@ -48,10 +49,12 @@ bool retained_budget_allows(struct retained_budget *budget, const struct sf_filt
         budget->client = check->client;
         budget->has_missed = false;
         budget->bytes = 0;
+        budget->element_bytes = 0;
     }
     uint64_t bytes = bytes_to_read(budget, filter, check);
     uint64_t charge = bytes <= FREE_BYTES ? 0 : bytes - FREE_BYTES;
-    if (budget->max_bytes == 0 || budget->bytes + charge <= budget->max_bytes) {
+    uint64_t spent = budget->bytes + (sf_filter_element_steps(filter) > FREE_STEPS ? budget->element_bytes : 0);
+    if (budget->max_bytes == 0 || spent + charge <= budget->max_bytes) {
         budget->bytes += charge;
         return true;
     }
@@ -60,6 +63,15 @@ bool retained_budget_allows(struct retained_budget *budget, const struct sf_filt
         log_text(budget->first_client, mosquitto_client_id(check->client));
     }
     return false;
+}
+
+void retained_budget_charge_elements(struct retained_budget *budget, const struct sf_filter *filter,
+                                     const struct sf_message *message) {
+    const size_t n_free = (size_t)FREE_STEPS * SF_MAX_ELEMENTS;
+    const size_t n_steps = sf_filter_element_steps(filter) * sf_filter_elements_read(filter, message);
+    if (n_steps > n_free) {
+        budget->element_bytes += OPERATOR_BYTES * (n_steps - n_free);
+    }
 }
 
 void retained_budget_tick(struct retained_budget *budget) {

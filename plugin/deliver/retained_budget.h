@@ -18,6 +18,7 @@ struct retained_budget {
     size_t max_payload_bytes;          /* filters do not read longer payloads */
     const struct mosquitto *client;    /* only compared. In one turn, the broker serves one client after another */
     uint64_t bytes;                    /* charged to `client` in this turn */
+    uint64_t element_bytes;            /* the same for elements; it counts only for filters with many steps */
     bool has_missed;                   /* `client` has missed a message in this turn */
     uint64_t n_held_back;              /* since the last TICK */
     char first_client[LOG_TEXT_BYTES]; /* the first client that missed a message since the last TICK */
@@ -26,6 +27,10 @@ struct retained_budget {
 /* Whether `filter` may decide about one more retained message. If so, the client is charged for it. */
 bool retained_budget_allows(struct retained_budget *budget, const struct sf_filter *filter,
                             const struct mosquitto_evt_acl_check *check);
+
+/* `filter` has decided about that message. Charge the client for the elements of lists, whose number is only known now. */
+void retained_budget_charge_elements(struct retained_budget *budget, const struct sf_filter *filter,
+                                     const struct sf_message *message);
 
 /* Log the messages that were held back, and renew the budget. Call this at each TICK. */
 void retained_budget_tick(struct retained_budget *budget);

@@ -358,6 +358,55 @@ static void test_large_stores_are_filtered_exactly(void) {
     }
 }
 
+/* In one packet, so that both have the same budget. Each has less than 256 bytes. */
+static void subscribe_to_both(struct raw *reader, const char *first, const char *second) {
+    char body[600];
+    int bytes = snprintf(body, sizeof body, "%c%c%c%c%c%s%c%c%c%s%c", 0, 1, 0, 0,
+                         (int)strlen(first), first, 0, 0, (int)strlen(second), second, 0);
+    REQUIRE(raw_send_packet(reader, RAW_SUBSCRIBE | 2, body, (size_t)bytes), "sent");
+}
+
+/* Only long lists that meet many steps are charged. Ordinary filters lose nothing, even after such a filter. */
+static void test_elements_count_for_costly_filters(void) {
+    enum { N = 20 };
+#define THREE  "ANY(.a[*] * 2 - 1 > 0 AND NOT (.a[*] * 2 > 8 OR .a[*] * 2 - 1 = 5))"
+#define BARE   " OR .a[*] OR .a[*] OR .a[*] OR .a[*]"
+#define COSTLY "ANY(.a[*] - .x - .x - .x - .x - .x - .x - .x - .x - .x - .x - .x < 0)"
+    static const struct {
+        const char *subscription;
+        size_t expected;
+    } rows[] = {
+        {"long/%23?sql:" THREE, N},
+        {"short/%23?sql:" COSTLY, N},
+        {"long/%23?sql:.x = 3 OR " COSTLY, N}, /* the list is not read */
+        {"long/%23?sql:" COSTLY, 4},           /* 16,384 bytes each */
+        {"long/%23?sql:ANY(.a[*] > 0" BARE BARE ")", 13},
+        {"long/%23?.a[*]>0&.a[*]>-1&.a[*]>-2&.a[*]>-3&.a[*]>-4&.a[*]<2&.a[*]<3&.a[*]<4&.a[*]<5",
+         13},
+    };
+    struct broker *broker = start_plugin(FILTERED "plugin_opt_max_retained_bytes 50000\n");
+    struct client *writer = client_open(broker, "writer");
+    char payload[700] = "{\"x\":3,\"a\":[1";
+    for (int i = 1; i < 300; i++) {
+        strcat(payload, i < 299 ? ",1" : ",1]}");
+    }
+    for (int i = 0; i < N; i++) {
+        char topic[32];
+        snprintf(topic, sizeof topic, "long/%d", i);
+        retain(writer, topic, payload, NULL);
+        snprintf(topic, sizeof topic, "short/%d", i);
+        retain(writer, topic, "{\"x\":3,\"a\":[1,1,1]}", NULL);
+    }
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct raw *reader =
+            raw_connect(broker, &(struct raw_options){.id = (char[]){(char)('A' + i), 0}});
+        subscribe_to_both(reader, rows[i].subscription, "long/%2B?sql:" THREE);
+        size_t n = raw_ping(reader, NULL, 0);
+        CHECK(n == rows[i].expected + N, "row %zu: %zu arrived", i, n);
+    }
+    CHECK(broker_await_log(broker, "held back unread, the first for client D"), "logged");
+}
+
 static void test_each_client_has_its_own_budget(void) {
     struct broker *broker = start_plugin("plugin_opt_max_retained_bytes 50000\n");
     struct client *writer = client_open(broker, "writer");
@@ -393,6 +442,7 @@ int main(int argc, char **argv) {
         TEST(test_a_pubrel_right_after_subscribe),
         TEST(test_a_bridge_that_returns),
         TEST(test_large_stores_are_filtered_exactly),
+        TEST(test_elements_count_for_costly_filters),
         TEST(test_each_client_has_its_own_budget),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
