@@ -16,6 +16,8 @@ from typing import Any, NamedTuple
 from probe import Counting, Probed
 from rig import PUBLISH, SUBACK, SUBSCRIBE, Client, Mosquitto, message, packet, publication, reading, subscription
 
+import manual  # rig has added its folder
+
 LONG = 'x' * 245
 
 
@@ -165,6 +167,118 @@ def retained(arguments: argparse.Namespace) -> list[str]:
             print(f'{(broker.cpu_us() - start) / 1000:7.1f}  {description}; {client.received} copies', flush=True)
             client.close()
     return []
+
+
+def likes(number: int) -> str:
+    return either(16, f".s LIKE '%25{'a' * 40}_b@%25'").format(number)
+
+
+def in_groups(n: int, expression: Callable[[int], str], topic: str = 't') -> list[list[str]]:
+    """Share groups let one client have many subscriptions to one topic."""
+    return [[f'$share/g{i}/{topic}?{expression(i)}'] for i in range(n)]
+
+
+class OneClient(NamedTuple):
+    subscribes: list[list[str]]  # the entries of each SUBSCRIBE
+    live: list[bytes] = []  # each is published twice
+    retained: tuple[int, object] = (0, None)  # how many messages, and their payload
+    limit_ms: int | None = 260
+
+
+FIELDS = [f'.f{i}' for i in range(64)]
+PADDING = publication('t', b'\xff' * 1000000)
+LETTERS = message('t', {'s': 'a' * 64000})
+QUOTES = message('t', 1, [('p', '"' * 65000)])
+LONG_AS_TEXT = message('t', {'x': '1.' + '1' * 64000})
+SHORT_LIKES = 'sql:' + ' OR '.join(f"s LIKE '%25a_{i}%25'" for i in range(16))
+LONG_TOPIC = 't' * 2000
+
+
+def fields_with(n_digits: int) -> bytes:
+    return unparsed(**{field[1:]: f"1.{'1' * n_digits}e-300" for field in FIELDS})
+
+
+def subtractions(n: int) -> OneClient:
+    return OneClient([[f"t/%23?sql:ANY(.a[*]{' - .x' * n} = 7)"]], [], (10000, {'a': ONES, 'x': 3}), 1500)
+
+
+# Work that depends only on the message must be done once for it, not for each subscription or clause.
+ONE_CLIENT = {
+    'note-number': OneClient(in_groups(19, lambda i: '.x!=1&' * 511 + f'.x!=2{i}'), [LONG_AS_TEXT]),
+    'note-searches': OneClient(in_groups(1000, lambda i: f'silent:1h&{likes(0)} OR .y=1'), [LETTERS]),
+    'subscribe-notes': OneClient([[f't{i}?{SHORT_LIKES}' for i in range(266)]]),
+    'padding': OneClient(in_groups(1000, lambda i: f'.x>{i}'), [PADDING]),
+    'padding-get': OneClient(in_groups(1000, lambda i: f'get:.x&silent:{i + 100}s'), [PADDING]),
+    'get': OneClient(in_groups(1000, lambda i: f'get:p,q&silent:{i + 100}s'), [QUOTES]),
+    'get-topic': OneClient(in_groups(1000, lambda i: 'get:.x', LONG_TOPIC), [message(LONG_TOPIC, {'x': 1})]),
+    'except': OneClient(in_groups(1000, lambda i: f'changed&except:.f{i % 64}'), [message('t', {'a': [1] * 32000})]),
+    'by': OneClient(in_groups(1000, lambda i: f"changed:{','.join(FIELDS)}&by:{i % 100 + 1}"), [fields_with(900)]),
+    'spike': OneClient(in_groups(1000, lambda i: f"spike:{':1,'.join(FIELDS)}:1&.f0>{i % 2 + 1}"), [fields_with(240)]),
+    'becomes': OneClient(in_groups(1000, lambda i: f'becomes&partial&{likes(i % 2)}'), [LETTERS]),
+    'retained-any': subtractions(48),
+    'retained-any, too few steps to be charged': subtractions(7),
+    'retained-keys': OneClient([['t/%23?.a[k:1].v>1']], [], (1500, {'a': [{'k': 1e-99}] * 5000}), None),
+    'get-nested': OneClient(
+        in_groups(100, lambda i: 'get:' + ','.join('.a' * depth for depth in range(1, 33))),
+        [unparsed(a='{"a":' * 31 + f'"{"x" * 64000}"' + '}' * 31)],
+        limit_ms=None,
+    ),
+}
+
+# The settings for untrusted subscribers refuse some of those. These are the largest that they accept.
+WITHIN_SETTINGS = {
+    'note-number, 191 clauses': OneClient(in_groups(19, lambda i: '.x!=1&' * 190 + '.x!=2'), [LONG_AS_TEXT]),
+    'padding-get, no alarm': OneClient(in_groups(20, lambda i: f'get:.x{i}'), [PADDING]),
+    'get, no alarm': OneClient(in_groups(20, lambda i: f'get:p,q{i}'), [QUOTES]),
+    'keys like 5e-324': OneClient(
+        in_groups(16, lambda i: f'.a[k:{i}].v>1'), [message('t', {'a': [{'k': 5e-324}] * 4900 + [1] * 600})]
+    ),
+    'retained-any, 23 operators': subtractions(22),
+}
+
+
+def longest_pause(arguments: argparse.Namespace, case: OneClient, settings: list[str]) -> tuple[float, int]:
+    """In ms, and the number of subscriptions that were accepted."""
+    most = 2 if arguments.smoke else None
+    with ExitStack() as stack:
+        broker = Mosquitto(
+            stack, [arguments.mosquitto], arguments.plugin, settings=['plugin_opt_retained filter', *settings]
+        )
+        first = message('t/00000', case.retained[1], retain=True)
+        for i in range(case.retained[0])[:most]:
+            broker.publisher.socket.sendall(first.replace(b't/00000', b't/%05d' % i, 1))
+        broker.publisher.sync()
+        client, pauses, n_accepted = broker.connect('costly'), [], 0
+        for entries in case.subscribes[:most]:
+            start = broker.cpu_us()
+            n_accepted += client.request(SUBSCRIBE, subscription(entries), SUBACK)[3:].count(0)
+            client.sync()
+            pauses.append(broker.cpu_us() - start)
+        pauses += [broker.publish([each]) for each in case.live * 2]
+    return max(pauses) / 1000, n_accepted
+
+
+def shared_work(arguments: argparse.Namespace) -> list[str]:
+    """One client's subscriptions meet one message, or the retained ones, under the default limits."""
+    failed = []
+    for name, case in ONE_CLIENT.items():
+        pause_ms, n = longest_pause(arguments, case, [])
+        assert arguments.smoke or n == sum(map(len, case.subscribes)), f'refused: {name}'
+        print(f"{pause_ms:7.1f}  limit {case.limit_ms or '-':<4} {n} x {name}", flush=True)
+        if case.limit_ms is not None and pause_ms > case.limit_ms:
+            failed.append(name)
+    return failed
+
+
+def untrusted(arguments: argparse.Namespace) -> list[str]:
+    """The same with the manual's settings for untrusted subscribers."""
+    failed = []
+    for name, case in (ONE_CLIENT | WITHIN_SETTINGS).items():
+        pause_ms, n = longest_pause(arguments, case, manual.example('untrusted-subscribers').splitlines())
+        print(f'{pause_ms:7.1f}  limit 350  {n} x {name}, untrusted', flush=True)
+        if pause_ms > 350:
+            failed.append(f'{name}, untrusted')
+    return failed
 
 
 def filter_changes(arguments: argparse.Namespace) -> list[str]:
@@ -483,6 +597,8 @@ def many_rules(arguments: argparse.Namespace) -> list[str]:
 EXTREMES = {
     'costly-filters': costly_filters,
     'retained': retained,
+    'shared-work': shared_work,
+    'untrusted': untrusted,
     'filter-changes': filter_changes,
     'large-mean': large_mean,
     'new-rule': new_rule,

@@ -432,9 +432,8 @@ static bool only_count(struct throttle *throttle, struct record *record,
                        struct throttle_message *message, const struct sample *sample,
                        uint64_t now_ms) {
     return !message->is_replay && !skips_interval(throttle, message) &&
-           carrier_defer(throttle, record, message, sample,
-                         results_read(throttle, message), record->deferral->due_ms,
-                         now_ms) == THROTTLE_OK;
+           carrier_defer(throttle, record, message, sample, results_read(throttle, message),
+                         record->deferral->due_ms, now_ms) == THROTTLE_OK;
 }
 
 /* Whether a retained message that is replayed may be older than the deferred one. */

@@ -17,8 +17,7 @@ _Static_assert((FIELD_BYTES + sizeof "; ") * MAX_NAMED + sizeof "and so on" <=
 
 static bool lacks_values(const struct throttle *throttle, const struct throttle_message *message) {
     return sf_delivery_n(throttle->delivery, SF_LIST_GET) > 0 &&
-           sf_find_payload(throttle->filter, message->content) ==
-               SF_CONTENT_MISSING;
+           sf_find_payload(throttle->filter, message->content) == SF_CONTENT_MISSING;
 }
 
 /* ---- fields ---- */

@@ -206,7 +206,8 @@ static inline uint64_t *read_words(const struct sf_delivery *delivery,
         if (content == SF_CONTENT_MISSING) {
             *words++ = WORD_MISSING;
         } else if (list == SF_LIST_CHANGED && has_by(delivery)) {
-            *words++ = numeric_word(host, message, delivery->slots[i], content == SF_CONTENT_NULL, text);
+            *words++ =
+                numeric_word(host, message, delivery->slots[i], content == SF_CONTENT_NULL, text);
         } else {
             *words++ = word_of(host, message, content == SF_CONTENT_NULL, text);
         }
@@ -223,7 +224,8 @@ static bool is_empty_container(struct sf_text text) {
 }
 
 /* Whether a value triggers unless:. An empty text, list or object, false in any letter case, 0 and null do not. */
-static bool says_something(struct sf_message *message, uint32_t slot, enum sf_content content, struct sf_text text) {
+static bool says_something(struct sf_message *message, uint32_t slot, enum sf_content content,
+                           struct sf_text text) {
     double number;
     bool is_there = content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER;
     return is_there && text.bytes > 0 && !sf_text_is_word(text, "false") &&

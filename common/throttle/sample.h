@@ -34,7 +34,7 @@ enum {
 /* Results for the current message that different filters share. The first one that needs a result calculates it. Equal
  * filters share much more (filter_cache.h). */
 struct sample_cache {
-    uint64_t shape;                 /* sf_digest_shape; 0: not needed yet */
+    uint64_t shape; /* sf_digest_shape; 0: not needed yet */
     size_t n_hashes;
     size_t n_digests;
     struct cached_hash { /* of a long value, which is known by its address; the longest first */

@@ -140,7 +140,8 @@ static void accept_numbers(struct record *record, const struct spike_numbers *nu
 }
 
 /* The fields that jump. A rounding error does not count: from 0.7 to 0.8 is not more than 0.1. */
-static uint64_t find_jumps(const struct sf_delivery *delivery, const struct record *record, const struct spike_numbers *numbers) {
+static uint64_t find_jumps(const struct sf_delivery *delivery, const struct record *record,
+                           const struct spike_numbers *numbers) {
     uint64_t jumps = 0;
     for (uint64_t rest = numbers->present & record->words[KNOWN]; rest != 0; rest &= rest - 1) {
         const size_t i = (size_t)__builtin_ctzll(rest);

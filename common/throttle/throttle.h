@@ -100,9 +100,9 @@ struct throttle_message {
     struct sf_message *content; /* with everything that filters can read */
     const void *own;            /* for throttle_host.copy */
     size_t deferred_bytes;      /* the memory that it takes if it is deferred */
-    uint64_t number;            /* unique and not 0; needed with `cache` or throttle_set_subscriber */
-    bool is_losable;            /* a broken connection can lose it */
-    bool is_retained;           /* it was published with the retain flag */
+    uint64_t number;  /* unique and not 0; needed with `cache` or throttle_set_subscriber */
+    bool is_losable;  /* a broken connection can lose it */
+    bool is_retained; /* it was published with the retain flag */
     /* A message is *mirrored* if it is retained, and the subscriber retains it too, as a bridge does. Only another
      * mirrored message may replace it. Otherwise the subscriber would keep an outdated retained message. */
     bool is_mirrored;
@@ -112,7 +112,11 @@ struct throttle_message {
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
     uint64_t topic_hash; /* stays 0 for a birth or death */
     uint64_t payload_hash;
-    enum { READING_UNCHECKED, READING_POSSIBLE, READING_NONE } reading; /* for sample_is_no_reading */
+    enum {
+        READING_UNCHECKED,
+        READING_POSSIBLE,
+        READING_NONE
+    } reading; /* for sample_is_no_reading */
     /* the last filter whose get: has found values in the message */
     const struct sf_filter *has_values_for;
 };

@@ -41,9 +41,10 @@ def grep(expression, messages):
 
 
 class Site:
-    def __init__(self, rules=()):
+    def __init__(self, rules=(), settings=''):
         self.broker = Broker(
-            f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_config_file {{folder}}/rules.json\n', 'mosquitto.db'
+            f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_config_file {{folder}}/rules.json\n{settings}',
+            'mosquitto.db',
         )
         self.broker.write('acl', 'pattern readwrite #\n')
         self.write_rules(rules)

@@ -10,6 +10,7 @@ from contextlib import suppress
 from functools import cache
 
 import manual
+from connection import Connection
 from notes_site import Site, grep, tool
 
 MISTAKES = {
@@ -118,6 +119,27 @@ def test_the_filters_of_the_manual():
                 noted[expression] = notes
     assert len(shown_filters()) > 150
     assert not noted, '\n'.join(f'{expression}    {notes}' for expression, notes in noted.items())
+
+
+def test_the_settings_for_untrusted_subscribers():
+    site = Site(settings=manual.example('untrusted-subscribers'))
+
+    def accepts(*expressions):
+        client = Connection(site.broker.address, 'visitor', 'visitor', clean_start=True)
+        try:
+            for i, expression in enumerate(expressions):
+                client.subscribe(f't/{i}?{expression}')
+        except ConnectionError:
+            return False
+        finally:
+            client.socket.close()
+        return True
+
+    remembers = re.compile(r'(^|&)(every:|silent:|spike:|(changed|becomes)(:|&|$))')
+    assert [text for text in shown_filters() if accepts(text) == bool(remembers.search(text))] == []
+    assert accepts(*['a=1'] * 20) and not accepts(*['a=1'] * 21)
+    assert not accepts(*(f'.a[*]={i}' for i in range(17)))
+    assert not accepts('sql:ANY(.a[*]' + ' - .x' * 48 + ' = 7)')
 
 
 # Right filters that are close to a mistake, with messages. The last message arrives.
