@@ -37,6 +37,7 @@ struct note {
 struct note_list {
     struct note *at[NOTES_KEPT]; /* the oldest first */
     uint32_t n;
+    uint8_t n_made_of[NOTES_CLIENTS]; /* since the last TICK, by the hash of the client's identifier */
 };
 
 struct note_queue {
