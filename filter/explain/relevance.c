@@ -68,11 +68,15 @@ static bool has_wrong_form(const struct question *question, const struct sf_node
     if (node->type != SF_NODE_FIELD) {
         return has_open_child(question, node);
     }
-    const uint32_t slot = sf_fields_find(&question->filter->schema->fields, &node->field);
+    const struct sf_field *field = &node->field;
+    if (sf_field_is_length_of_path(field)) {
+        field = field->argument;
+    }
+    const uint32_t slot = sf_fields_find(&question->filter->schema->fields, field);
     if (slot == SF_NO_SLOT) {
         return false;
     }
-    if (node->field.source == SF_SOURCE_ELEMENTS) {
+    if (field->source == SF_SOURCE_ELEMENTS) {
         return !sf_elements_read(question->message, slot)->is_list;
     }
     struct sf_text json = {0};

@@ -102,6 +102,12 @@ static inline bool sf_field_is_path(const struct sf_field *field) {
             !sf_field_is_document(field));
 }
 
+/* Whether the field is like LENGTH(.errors). */
+static inline bool sf_field_is_length_of_path(const struct sf_field *field) {
+    return field->source == SF_SOURCE_FUNCTION && sf_text_starts_with(field->name, "LENGTH(") &&
+           field->argument->source == SF_SOURCE_PAYLOAD && sf_field_is_path(field->argument);
+}
+
 /* ---- slots ----------------------------------------------------------------------------------------------------- */
 
 /* The fields that living filters read. Attributes always have the first slots. The slots of other fields are counted

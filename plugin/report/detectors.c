@@ -3,10 +3,13 @@
 
 #include "common/dryrun/per_lint.h"
 #include "common/dryrun/property_lint.h"
+#include "common/util/clock.h"
+#include "common/util/text_hash.h"
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
+#include "plugin/report/other_formats.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +19,10 @@ enum {
     WATCHED = 30,         /* until the search for the cause ends */
     PLENTY = 200,         /* ENOUGH, if many of the messages may be of another kind */
     UNIQUE_ENOUGH = 1000, /* messages, until the key of a selector counts as unique */
+    TOLD_MS = 3600 * 1000,
 };
+
+#define ALL_HELD_BACK "all messages were held back so far, the last one for this reason"
 
 unsigned detectors_audience(const struct settings *settings, const struct subscription *subscription) {
     const bool tells_client = settings->notes_from_messages && subscription->terms.default_number == 0;
@@ -218,6 +224,61 @@ static void explain_size(struct examination *exam, struct note_writer *writer) {
                        is_too_long_as_json(exam) ? " as JSON" : "");
 }
 
+/* ---- times that AGE cannot read ----
+ *
+ * The note comes at the first such message, however many were right: another device may join at any time. */
+
+static bool suspects_time(struct examination *exam) {
+    return exam->may_work && sf_filter_find_unread_time(exam->filter, exam->copy->message) != SF_NO_FIELD;
+}
+
+/* Warn before a message is lost. This keeps copies off the fast path, so it ends, unless the filter is an alarm. */
+static bool suspects_early_time(struct examination *exam) {
+    if (!detectors_is_patient(exam->filter)) {
+        detector_set(exam->subscription, DETECT_EARLY_TIME, ++exam->subscription->watch.n_times < PLENTY);
+    }
+    return suspects_time(exam);
+}
+
+static bool confirms_time(struct examination *exam) {
+    return !sf_filter_may_want_other_kind(exam->filter, exam->copy->message);
+}
+
+/* Whether another subscription with the same default filter has got the note. Remembers this one. */
+static bool is_default_told(const struct examination *exam) {
+    const unsigned number = exam->subscription->terms.default_number;
+    struct told_default *told = &exam->told->at[number % TOLD_DEFAULTS];
+    const uint32_t hash = text_hash(TEXT_HASH_START + number, sf_filter_text(exam->filter, NULL));
+    if (told->hash == hash && clock_ms() < told->until_ms) {
+        return true;
+    }
+    *told = (struct told_default){hash, clock_ms() + TOLD_MS};
+    return false;
+}
+
+static void keep_note(void *note, const char *text, size_t bytes) {
+    snprintf(note, NOTE_BYTES, "%.*s", (int)bytes, text);
+}
+
+/* Only the operator is told the topic: an ACL may hide it from the client. */
+static void explain_time(struct examination *exam, struct note_writer *writer) {
+    struct subscription *subscription = exam->subscription;
+    detector_set(subscription, DETECT_TIME, false);
+    detector_set(subscription, DETECT_EARLY_TIME, false);
+    /* These would repeat the note. */
+    detector_set(subscription, exam->copy->is_delivered ? DETECT_FIRST_DELIVERY : DETECT_MISSING, false);
+    if (subscription->terms.default_number != 0 && is_default_told(exam)) {
+        return;
+    }
+    char note[NOTE_BYTES] = "";
+    char topic[LOG_TEXT_BYTES];
+    sf_filter_write_time_note(exam->filter, exam->copy->message, keep_note, note);
+    writer->audience &= NOTE_FOR_CLIENT;
+    note_writer_printf(writer, "%s", note);
+    writer->audience = NOTE_FOR_OPERATOR;
+    note_writer_printf(writer, "in a message on %s, %s", log_text(topic, exam->copy->check->topic), note);
+}
+
 /* ---- missing values ----
  *
  * After the first message that is held back for a missing value, the client learns why. If the payload has the field
@@ -259,6 +320,9 @@ static bool suspects_missing(struct examination *exam) {
     if (subscription->passed > 0 || feeds_alarm(exam)) {
         detector_set(subscription, DETECT_MISSING, false);
         return false;
+    }
+    if (!subscription->watch.saw_text) {
+        subscription->watch.saw_text = !other_formats_is_binary(payload_of(exam));
     }
     const unsigned nth = subscription->watch.n_missing + 1u;
     if ((nth > 1 && nth < ENOUGH) || (is_spelt_right(exam) && !subscription->has_value)) {
@@ -320,6 +384,17 @@ static void write_reason(const struct sf_filter *filter, struct sf_message *mess
     }
 }
 
+/* Whether the payload is not JSON, and so lacks the fields of the condition. Below a wildcard, plain texts such as
+ * `online` are usual beside JSON. So there all payloads must have been binary, or this one must name a field. */
+static bool blames_format(const struct examination *exam) {
+    const struct watched_copy *copy = exam->copy;
+    if (exam->has_judged || !other_formats_hide_fields(exam->filter, copy->message, copy->check)) {
+        return false;
+    }
+    return !has_wildcard(exam->subscription) || !exam->subscription->watch.saw_text ||
+           other_formats_name_field(exam->filter, payload_of(exam));
+}
+
 /* Name the field that was probably meant. If there is none, write `opening` (NULL: nothing) and the reason. */
 static void note_reason(const struct examination *exam, struct note_writer *writer, const char *opening) {
     struct sf_message *message = exam->copy->message;
@@ -328,6 +403,10 @@ static void note_reason(const struct examination *exam, struct note_writer *writ
     const char *fault = sf_message_decoding_fault(message);
     if (writer->n == 0 && fault != NULL) {
         note_writer_printf(writer, "a message could not be decoded: %s", fault);
+    } else if (writer->n == 0 && blames_format(exam)) {
+        char reason[NOTE_BYTES];
+        write_reason(exam->filter, message, is_too_long(exam), reason);
+        note_writer_printf(writer, "%s: %s. " OTHER_FORMATS_ADVICE, opening == NULL ? ALL_HELD_BACK : opening, reason);
     } else if (writer->n == 0 && opening != NULL && !exam->has_judged) {
         char reason[NOTE_BYTES];
         write_reason(exam->filter, message, is_too_long(exam), reason);
@@ -336,8 +415,8 @@ static void note_reason(const struct examination *exam, struct note_writer *writ
 }
 
 /* One message may rightly lack a field, so for the first one the operator is told only of a forgotten dot or a needless
- * prefix. Below a wildcard, many messages may rightly lack it, so there a later note needs a similar field or a decoding
- * fault. */
+ * prefix. Below a wildcard, many messages may rightly lack it, so there a later note needs a similar field, a decoding fault
+ * or another format. */
 static void explain_missing(struct examination *exam, struct note_writer *writer) {
     const bool is_first = exam->subscription->watch.n_missing == 1;
     if (is_first) {
@@ -346,7 +425,7 @@ static void explain_missing(struct examination *exam, struct note_writer *writer
     } else if (has_wildcard(exam->subscription)) {
         note_reason(exam, writer, NULL);
     } else {
-        note_reason(exam, writer, "all messages were held back so far, the last one for this reason");
+        note_reason(exam, writer, ALL_HELD_BACK);
     }
     if (writer->n > 0) {
         detector_set(exam->subscription, DETECT_MISSING, false);
@@ -376,6 +455,8 @@ const struct detector detectors[N_DETECTORS] = {
     [DETECT_SELECTOR] = {suspects_selector, NULL, explain_selector, .reads_only_fields = true},
     [DETECT_PER] = {suspects_per, confirms_per, explain_per},
     [DETECT_SIZE] = {suspects_size, confirms_size, explain_size, .reads_only_fields = true},
+    [DETECT_TIME] = {suspects_time, confirms_time, explain_time, .reads_only_fields = true},
+    [DETECT_EARLY_TIME] = {suspects_early_time, confirms_time, explain_time, .reads_only_fields = true},
     [DETECT_OPERANDS] = {NULL, confirms_operands, explain_operands},
     [DETECT_MISSING] = {suspects_missing, confirms_missing, explain_missing},
     [DETECT_MISSING_CHANGED] = {suspects_missing_changed, confirms_missing, explain_missing},
@@ -388,6 +469,9 @@ void detectors_update(struct subscription *subscription) {
     if (state->pending & WATCH_NEW_TERMS) {
         detector_set(subscription, DETECT_PER, subscription->remembers && state->per_found != PER_LINT_ALL);
         detector_set(subscription, DETECT_SIZE, !state->told_size);
+        detector_set(subscription, DETECT_TIME, sf_filter_reads_clock(subscription->terms.filter));
+        detector_set(subscription, DETECT_EARLY_TIME, sf_filter_reads_clock(subscription->terms.filter));
+        state->n_times = 0;
         detector_set(subscription, DETECT_FIRST_DELIVERY, true);
         detector_set(subscription, DETECT_GET, true);
     }

@@ -17,6 +17,8 @@ enum detector_id {
     DETECT_SELECTOR,        /* several elements fit a [key:value] */
     DETECT_PER,             /* no message has a field of per: */
     DETECT_SIZE,            /* the payload is longer than max_payload_bytes */
+    DETECT_TIME,            /* AGE cannot read a time, so the filter is unknown */
+    DETECT_EARLY_TIME,      /* the same time, in a message that other conditions decide */
     DETECT_OPERANDS,        /* an operand makes the filter unknown, as a fraction does for MOD */
     DETECT_MISSING,         /* messages are held back for a missing value */
     DETECT_MISSING_CHANGED, /* the same for the fields of changed: */
@@ -28,13 +30,17 @@ enum detector_id {
 /* The bits of watch_state.pending that matter for a copy. `is_delivered`: see struct watched_copy. */
 static inline unsigned detectors_for(enum sf_truth truth, bool is_delivered) {
     const unsigned always = WATCH_CHANGES | 1 << DETECT_FIT | 1 << DETECT_SELECTOR | 1 << DETECT_PER;
+    const unsigned if_known = always | 1 << DETECT_KV_OPERANDS | 1 << DETECT_EARLY_TIME;
     if (truth == SF_FALSE) {
-        return always | 1 << DETECT_KV_OPERANDS;
+        return if_known;
     }
     if (truth == SF_TRUE) {
-        return always | 1 << DETECT_KV_OPERANDS | 1 << (is_delivered ? DETECT_FIRST_DELIVERY : DETECT_MISSING_CHANGED);
+        return if_known | 1 << (is_delivered ? DETECT_FIRST_DELIVERY : DETECT_MISSING_CHANGED);
     }
-    return is_delivered ? always : always | 1 << DETECT_SIZE | 1 << DETECT_OPERANDS | 1 << DETECT_MISSING;
+    if (is_delivered) {
+        return always;
+    }
+    return always | 1 << DETECT_SIZE | 1 << DETECT_TIME | 1 << DETECT_OPERANDS | 1 << DETECT_MISSING;
 }
 
 static inline bool detector_runs(const struct subscription *subscription, enum detector_id id) {
@@ -55,12 +61,24 @@ struct watched_copy {
     bool is_live;      /* it is not a replayed retained message, and does not delete one */
 };
 
+enum { TOLD_DEFAULTS = 256 };
+
+/* The default filters that have got the note on a time. Many clients share each, but the operator needs only one note.
+ * An entry ends after an hour, or when another filter takes its place. */
+struct told_defaults {
+    struct told_default {
+        uint32_t hash;    /* of the filter's text and its terms.default_number */
+        int64_t until_ms; /* clock_ms */
+    } at[TOLD_DEFAULTS];  /* by terms.default_number */
+};
+
 /* One detector's examination of one copy. */
 struct examination {
     const struct watched_copy *copy;
     struct subscription *subscription; /* of the copy */
     const struct sf_filter *filter;    /* of the subscription */
     const struct settings *settings;
+    struct told_defaults *told;
     size_t *work;    /* the detector's work since the last TICK, in bytes read */
     bool may_work;   /* false: that work has reached its limit */
     bool has_judged; /* for DETECT_MISSING: detectors_has_judged before this copy */

@@ -31,6 +31,7 @@ struct slips_watch {
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;
     unsigned looked_at;
+    struct told_defaults told;
     /* Work since the last TICK, about in bytes read. Detectors also examine right filters. Each has a limit of its own,
      * so that this crowds out neither notes nor the other detectors. */
     size_t work[N_DETECTORS];
@@ -57,7 +58,7 @@ static inline bool slips_watch_wants(const struct subscription *subscription, en
 
 /* Whether a guard (host.h) may hold back copies for which the filter is unknown, without slips_watch_copy. */
 static inline bool slips_watch_may_skip_unknown(const struct subscription *subscription) {
-    return !detector_runs(subscription, DETECT_MISSING);
+    return !detector_runs(subscription, DETECT_MISSING) && !detector_runs(subscription, DETECT_TIME);
 }
 
 /* Run the subscription's detectors, which may add notes. The work between two TICKs is limited. It can be called in the

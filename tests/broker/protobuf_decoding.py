@@ -461,3 +461,12 @@ def test_the_schema_is_part_of_the_fingerprint():
 
     usual = version(compiled(SCHEMA))
     assert version(compiled(RENAMED)) != usual == version(compiled(SCHEMA + 'message Unused {}')) != []
+
+
+def test_no_note_blames_the_format_of_a_type_without_members():
+    site = Site(formats=[ENTRY | {'message': 'google.protobuf.Int32Value'}])
+    site.connect('t/a?.v>1')
+    site.device.ping(mqtt.publication('t/a', f(1, 7)) * 25)
+    for _ in range(3):  # each takes a turn of the broker's loop
+        site.device.ping()
+    assert '.v is missing' in site.broker.log() and 'not a JSON' not in site.broker.log()

@@ -98,6 +98,16 @@ def test_a_list_after_null(play):
             assert play(form.format(field), messages) == (payloads([first] * 50 + having('z', wanted)), []), form
 
 
+def test_length_of_a_list(play):
+    empty, full = having('a', []), having('a', [0], [{'code': 1}], ['x', 'y'])
+    for mistake in 'sql:LENGTH(.a) > 0', 'sql:LENGTH(.a) = 0':
+        notes = play(mistake, [BEAT] + empty * 25)[1]
+        meant = find(r'\.a is a list, but LENGTH .* has (.*)', notes)
+        assert play('sql:' + meant, [BEAT] + empty + full) == (payloads(full), []), mistake
+    assert play('sql:LENGTH(.a) > 0', having('a', '', '[]') * 25)[1] == []
+    assert play("sql:.k = 'text' AND LENGTH(.a) > 0", [{'k': 'list', 'a': []}] * 25)[1] == []
+
+
 def test_per_after_heartbeats(play):
     for n in 25, 100, 300:
         find('no message so far has .id', play('per:.id&becomes&.type=leak', [BEAT] * n + having('type', 'leak'))[1])

@@ -70,11 +70,33 @@ static void test_many_fields_are_read_for_some(void) {
     check_examined(expression, "{\"n\":2}", 1, N_SUBSCRIPTIONS / 2);
 }
 
+static void test_searches_are_repeated_for_few(void) {
+    check_examined("sql:.k = 1 OR .to LIKE '%a%b%'", "{\"k\":1,\"to\":[]}", 1,
+                   N_SUBSCRIPTIONS / 10);
+}
+
+static void test_a_flood_of_notes_ends_only_for_its_client(void) {
+    static struct note_queue queue;
+    for (int i = 0; i < 1000; i++) {
+        note_queue_add(&queue, "flood", "t?a", "again", NOTE_FOR_OPERATOR);
+    }
+    note_queue_add(&queue, "flood", "t?b", "too late", NOTE_FOR_OPERATOR);
+    note_queue_add(&queue, "polite", "t?a", "once", NOTE_FOR_OPERATOR);
+    REQUIRE(queue.kept.n == 2, "%u", queue.kept.n);
+    CHECK(strcmp(queue.kept.at[1]->client, "polite") == 0, "%s", queue.kept.at[1]->client);
+    note_queue_tick(&queue, 0);
+    note_queue_add(&queue, "flood", "t?b", "after the TICK", NOTE_FOR_OPERATOR);
+    CHECK(queue.kept.n == 3, "%u", queue.kept.n);
+    note_queue_deinit(&queue);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_ordinary_filters_are_all_examined),
         TEST(test_a_long_payload_is_read_for_few),
         TEST(test_many_fields_are_read_for_some),
+        TEST(test_searches_are_repeated_for_few),
+        TEST(test_a_flood_of_notes_ends_only_for_its_client),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/other_formats.h"
+
+#include "filter/base/utf8.h"
+#include "filter/host.h"
+#include "plugin/broker/broker.h"
+#include "plugin/message/decoding.h"
+
+#include <string.h>
+
+/* The first path that the condition reads. It is empty if there is none. */
+static struct sf_text first_path(const struct sf_filter *filter) {
+    uint32_t field;
+    for (size_t i = 0; (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
+        bool is_property;
+        const struct sf_text name = sf_filter_field_name(filter, field, &is_property);
+        if (!is_property && (sf_text_starts_with(name, ".") || sf_text_starts_with(name, "["))) {
+            return name;
+        }
+    }
+    return (struct sf_text){"", 0};
+}
+
+static bool has_format(const char *topic) {
+    const struct format_topics *topics = decoding_formats()->topics;
+    return format_topics_overlap(topics, topic) || format_topics_find(topics, topic) != NULL;
+}
+
+bool other_formats_hide_fields(const struct sf_filter *filter, struct sf_message *message,
+                               const struct mosquitto_evt_acl_check *check) {
+    return check->payloadlen > 0 && first_path(filter).bytes > 0 && !has_format(check->topic) &&
+           sf_message_structure(message) == SF_CONTENT_MISSING;
+}
+
+/* A NUL at the end does not count, because some publishers of text send one. */
+bool other_formats_is_binary(struct sf_text payload) {
+    enum { MOST_BYTES = 64 };
+    for (size_t at = 0; at + 1 < payload.bytes && at < MOST_BYTES;) {
+        uint32_t code;
+        at += sf_utf8_next(payload.data + at, payload.bytes - at, &code);
+        if (code > SF_UTF8_LAST || code < '\t' || (code > '\r' && code < ' ')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The part of a path behind its last dot. */
+static struct sf_text last_name(struct sf_text path) {
+    size_t start = path.bytes;
+    while (start > 0 && path.data[start - 1] != '.') {
+        start--;
+    }
+    return (struct sf_text){path.data + start, path.bytes - start};
+}
+
+bool other_formats_name_field(const struct sf_filter *filter, struct sf_text payload) {
+    enum { MOST_BYTES = 4096 };
+    const struct sf_text name = last_name(first_path(filter));
+    for (size_t at = 0; at + name.bytes < payload.bytes && at < MOST_BYTES; at++) {
+        const bool begins_word = at == 0 || strchr(" ,;&", payload.data[at - 1]) != NULL;
+        if (begins_word && payload.data[at + name.bytes] == '=' &&
+            memcmp(payload.data + at, name.data, name.bytes) == 0) {
+            return true;
+        }
+    }
+    return false;
+}

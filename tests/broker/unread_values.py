@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A filter that cannot read its value says so: a time that AGE cannot read, and a payload that is not JSON."""
+
+import json
+import re
+import signal
+
+import pytest
+from times import FRESH, HOT, NOTES, Site, received
+
+LOCAL = '2026-01-01T08:00:00'
+NO_ZONE = '.t has no time zone'
+DEFAULT = {'name': 'fresh', 'topic': 't/+', 'filter': FRESH}
+CBOR = b'\xa1\x64temp\x18\x1a'
+INFLUX = b'air,room=a humidity=40,temp=26 1767268800000000000'
+NOT_JSON = 'not a JSON object or list'
+
+
+def notes(site):
+    """Those in the log, without the one that each alarm with AGE gets."""
+    site.wait(1)
+    return re.findall("note on subscription '.*?': (?!becomes does not)(.*)", site.broker.log())
+
+
+def the_note(site):
+    (note,) = notes(site)
+    return note
+
+
+# ---- times ----
+
+
+@pytest.mark.parametrize('expression', [FRESH, HOT, f'becomes&{HOT}', f'silent:1h&{FRESH}', f'get:.v&{FRESH}'])
+def test_a_device_that_joins_late(expression):
+    site = Site()
+    site.connect('a', f't/%2B?{expression}')
+    site.publish(*[site.report(1, v=90), b'online', b'{}', site.report(2, v=20)] * 110, topic='t/good')
+    assert notes(site) == []
+    site.publish(site.report(3, t=LOCAL, v=90), topic='t/late')
+    assert the_note(site).startswith(f'in a message on t/late, {NO_ZONE}')
+    site.publish(*[site.report(4, t=LOCAL, v=90)] * 30, topic='t/other')
+    assert len(notes(site)) == 1
+
+
+@pytest.mark.parametrize('expression, n_before', [(HOT, 0), (f'becomes&{HOT}', 300), (f'{FRESH} OR .v = 20', 0)])
+def test_the_note_comes_before_a_message_is_lost(expression, n_before):
+    site = Site()
+    site.connect('a', f't?{expression}')
+    site.publish(*[site.report(1, v=20)] * n_before, site.report(2, t=LOCAL, v=20))
+    assert NO_ZONE in the_note(site)
+
+
+def test_times_of_other_forms():
+    site = Site()
+    for n, time in enumerate(['08:00', 'Thu, 01 Jan 2026 08:00:00 GMT', [2026, 1, 1]]):
+        site.connect(str(n), f't/{n}?{FRESH}')
+        site.publish(site.report(1, t=time), topic=f't/{n}')
+        assert notes(site)[n].startswith(f'in a message on t/{n}, .t is not a time')
+
+
+def test_a_user_property_of_a_retained_message():
+    site = Site()
+    site.publish(b'1', topic='r', retain=True, properties=[('t', LOCAL)])
+    site.connect('a', 'r?sql:AGE(t) < 60')
+    assert the_note(site).startswith('in a message on r, t has no time zone')
+    site.connect('b', 't?sql:AGE(t) < 60')
+    site.publish(b'', properties=[('t', LOCAL)])
+    assert notes(site)[1].startswith('in a message on t, t has no time zone')
+
+
+def test_gaps_and_other_kinds_of_message_get_no_note():
+    site = Site()
+    clients = [site.connect('a', f't/a?{FRESH}'), site.connect('b', f"t/%2B?{FRESH} AND .kind = 'fix'")]
+    gaps = [site.report(1, t=gap, kind='fix') for gap in ('unavailable', 'error 404', '', None, False)]
+    site.publish(*[*gaps, b'offline', site.report(2, kind='fix')] * 5, topic='t/a')
+    site.publish(*[site.report(3, t='21.5 C', kind='air'), site.report(4, t='21.5 C')] * 15, topic='t/b')
+    assert [len(received(client)) for client in clients] == [5, 5] and notes(site) == []
+
+
+def test_each_client_gets_the_note_but_not_the_topic():
+    site = Site('plugin_opt_notes messages')
+    clients = [site.connect(name, NOTES + name, f't/%2B?{FRESH}') for name in 'ab']
+    site.publish(*[site.report(1), b'{}'] * 2, site.report(2, t=LOCAL), topic='t/secret')
+    assert len(notes(site)) == 2
+    for client in clients:
+        (note,) = [json.loads(message.payload)['text'] for message in received(client) if message.topic[0] == '$']
+        assert note.startswith(NO_ZONE) and 'secret' not in note
+
+
+def test_a_default_filter_gets_one_note_for_all_its_clients():
+    site = Site(subscriptions=[DEFAULT, DEFAULT | {'name': 'other', 'topic': 'u'}])
+    clients = [site.connect(str(n), 't/+') for n in range(100)] + [site.connect('other', 'u')]
+    for topic in ['t/a'] * 4 + ['u']:
+        site.publish(site.report(1, t=LOCAL), topic=topic)
+        site.wait(1)
+    assert [note.split(',')[0] for note in notes(site)] == ['in a message on t/a', 'in a message on u']
+    site.broker.pass_time(3600_000)
+    clients.append(site.connect('new', 't/+'))
+    site.publish(site.report(1, t=LOCAL), topic='t/b')
+    assert 't/b' in notes(site)[2]
+
+
+def test_a_restored_subscription():
+    site = Site()
+    site.connect('a', f't?{FRESH}')
+    site.restart(signal.SIGTERM)
+    site.publish(site.report(1, t=LOCAL))
+    assert NO_ZONE in the_note(site)
+
+
+# ---- payloads that are not JSON ----
+
+
+def play(site, subscription, payloads, topic='t/a'):
+    site.connect('a', subscription)
+    site.publish(*payloads * 30, topic=topic)
+    return notes(site)
+
+
+@pytest.mark.parametrize('topic, payload', [('t/a', CBOR), ('t/a', b'26;40'), ('t/%23', CBOR), ('t/%23', INFLUX)])
+def test_a_payload_that_is_not_json(topic, payload):
+    site = Site()
+    (note,) = play(site, f'{topic}?.temp>25', [payload])
+    assert NOT_JSON in note and '"formats"' in note and '.temp is missing' in note
+
+
+def test_other_payloads_beside_json():
+    site = Site()
+    cases = [
+        ('%23?.temp>25', [b'online']),
+        ('%23?.temp>25', [b'online\0']),
+        ('%23?.temp>25', [b'air max_temp=30']),
+        ('%23?.temp>25', [b'{"door":1}', CBOR]),
+        ('%23?.temp>25&.rain>0', [b'{"temp":20}', INFLUX]),
+        ('a?room=a', [CBOR]),
+        ('a?.temp>25', [b'']),
+        ('a?.temp>25', [b'{}']),
+    ]
+    for n, (subscription, payloads) in enumerate(cases):
+        assert NOT_JSON not in str(play(site, f'{n}/{subscription}', payloads, f'{n}/a')), (subscription, payloads)
+        site.wait(10)
+
+
+def test_a_topic_with_a_format():
+    site = Site(formats=[{'topic': 'spBv1.0/#', 'format': 'sparkplug'}])
+    for topic in 'spBv1.0/g/NDATA/n', 'spBv1.0/STATE/host':
+        assert NOT_JSON not in str(play(site, f'{topic}?.temp>25', [b'\x18\x01', CBOR], topic))
