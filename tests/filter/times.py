@@ -16,7 +16,11 @@ from fractions import Fraction
 SEED = int(os.environ.get('TEST_SEED', 1))
 ROUNDS = 100_000 if os.environ.get('TEST_LONG') else 4000
 FALSE, TRUE, UNKNOWN, REFUSED = range(4)
-ISO = re.compile(r'\d{4}-\d\d-\d\d(?P<clock>[Tt ]\d\d:\d\d(:\d\d(\.\d+)?)?(?P<zone>[Zz]|[+-]\d\d(:?[0-5]\d)?)?)?')
+ISO = re.compile(
+    r'(?P<local>\d{4}-\d\d-\d\d(?P<clock>[T ]\d\d:\d\d(:\d\d(\.\d+)?)?)?)'
+    r'(?(clock)((?P<zone>Z| UTC| ?[+-]\d\d(:?[0-5]\d)?)(\[[\w/+:-]{1,62}\])?)?)',
+    re.IGNORECASE,
+)
 
 library = ctypes.CDLL(os.environ['TEST_LIBRARY'])
 library.sf_schema_new.restype = library.sf_message_new.restype = c_void_p
@@ -50,9 +54,10 @@ def read_time(text):
     """Its form, and the microseconds since 1970."""
     text = text.strip()
     if match := ISO.fullmatch(text):
+        text = (match['local'] + (match['zone'] or '').strip()).upper().replace('UTC', 'Z')
         is_leap_second = text[16:19] == ':60'
         try:
-            moment = datetime.fromisoformat((text[:17] + '59' + text[19:] if is_leap_second else text).upper())
+            moment = datetime.fromisoformat(text[:17] + '59' + text[19:] if is_leap_second else text)
         except ValueError:
             return 'none', 0
         since = moment.replace(tzinfo=moment.tzinfo or timezone.utc) - datetime(1970, 1, 1, tzinfo=timezone.utc)
@@ -79,11 +84,12 @@ def draw_time(rng):
     elif rng.random() < 0.9:
         text += f'{pick("TTT t")}{between(0, 23):02}:{between(0, 59):02}'
         text += pick(['', f':{between(0, 61):02}', f':{between(0, 59):02}.{digits(between(1, 12))}'])
-        hours = f'{pick("+-")}{between(0, 24):02}'
-        text += pick(['', 'Z', 'z', hours, hours + '30', f'{hours}:{between(0, 60):02}'])
+        hours = f'{pick(["+", "-", " +", " -"])}{between(0, 24):02}'
+        text += pick(['', 'Z', 'z', ' UTC', ' utc', hours, hours + '30', f'{hours}:{between(0, 60):02}'])
+        text += pick([''] * 6 + ['[UTC]', '[America/Port_of_Spain]', '[GMT+01:00]', f'[{"a" * between(61, 64)}]'])
     while rng.random() < 0.25:
         at = between(0, len(text))
-        text = text[:at] + pick(['', pick('0123456789-+:.TZ ,x')]) + text[at + pick([0, 1, 1, 99]) :]
+        text = text[:at] + pick(['', pick('0123456789-+:.TZ ,x[]')]) + text[at + pick([0, 1, 1, 99]) :]
     return text
 
 
@@ -103,6 +109,25 @@ def test_age_and_epoch():
         expected = UNKNOWN if form in ('none', 'local') else TRUE
         assert verdict(f'AGE(.t) {near(now_ms * 1000 - us, form)}', text, now_ms) == expected, text
     assert len(forms) == 4, forms
+
+
+def test_a_clear_zone_is_read():
+    for text in (
+        '2026-01-03 08:00:00 UTC',
+        '2026-01-03 09:00:00 +0100',
+        '2026-01-03 06:00:00 -02',
+        '2026-01-03T09:00+01:00[Europe/Berlin]',
+        '2026-01-03T08:00Z[Europe/London]',
+        '2026-01-03T09:00+01:00[Asia/Tokyo]',
+    ):
+        assert verdict('AGE(.t) = 5 AND EPOCH(.t) = 1767427200', text, 1767427205000) == TRUE, text
+        assert verdict(f".t BETWEEN '{text}' AND '{text}'", 1767427200) == TRUE, text
+
+
+def test_no_zone_is_guessed():
+    for zone in ' CET', ' UTC+1', ' UTC +0100', ' 0100', ' -2', '[Europe/Berlin]', '+01:00[]', 'Z[UTC', 'Z[U\0]':
+        assert verdict('EPOCH(.t) > 0', '2026-01-03 08:00:00' + zone) == UNKNOWN, zone
+    assert verdict('EPOCH(.t) > 0', '2026-01-03 -02') == UNKNOWN
 
 
 def test_a_count_with_a_point_keeps_its_last_microsecond():
@@ -140,3 +165,13 @@ def test_a_time_that_was_set_stays_until_the_reset():
         assert [evaluate(compiled, 5), evaluate(compiled, 5)] == [expected, expected], now_ms
     library.sf_message_reset(message)
     assert evaluate(compiled, 5) == FALSE
+
+
+def test_a_time_that_was_set_outlasts_a_new_filter():
+    """The example at the top of subfilter.h makes its message before the filter, and never resets it."""
+    own_schema = c_void_p(library.sf_schema_new())
+    early, compiled, text = c_void_p(library.sf_message_new(own_schema)), c_void_p(), b'sql:AGE(.t) < 60'
+    library.sf_compile(own_schema, None, text, c_size_t(len(text)), byref(compiled), None)
+    for now_ms, expected in (6000, TRUE), (7000, TRUE), (65000, FALSE):
+        library.sf_message_set_time(early, c_int64(now_ms))
+        assert library.sf_eval_payload(compiled, early, b'{"t":5}', c_size_t(7)) == expected, now_ms

@@ -25,8 +25,9 @@ enum {
     SECOND = 8,
     FRACTION,
     ZONE,
+    ZONE_SIGN = 12,
     ZONE_HOUR,
-    ZONE_MINUTE = 13,
+    ZONE_MINUTE = 15,
     N_GROUPS
 };
 
@@ -36,7 +37,8 @@ static void compile_pattern(void) {
     if (regcomp(&pattern,
                 "^([0-9]{4})-([0-9]{2})-([0-9]{2})"
                 "([Tt ]([01][0-9]|2[0-3]):([0-5][0-9])(:([0-5][0-9]|60)([.][0-9]+)?)?"
-                "([Zz]|[+-]([01][0-9]|2[0-3])(:?([0-5][0-9]))?)?)?$",
+                "(([Zz]| [Uu][Tt][Cc]| ?([+-])([01][0-9]|2[0-3])(:?([0-5][0-9]))?)"
+                "([[][A-Za-z0-9/_+:-]{1,62}])?)?)?$",
                 REG_EXTENDED) != 0) {
         abort();
     }
@@ -71,8 +73,9 @@ static struct ref_time read_iso(struct ref_text text, regmatch_t groups[N_GROUPS
     const bool has_zone = groups[ZONE].rm_so >= 0;
     const int offset =
         60 * digits_of(text, groups[ZONE_HOUR], 2) + digits_of(text, groups[ZONE_MINUTE], 2);
-    const int minutes = 60 * digits_of(text, groups[HOUR], 2) + digits_of(text, groups[MINUTE], 2) +
-                        (has_zone && text.text[groups[ZONE].rm_so] == '-' ? offset : -offset);
+    const int minutes =
+        60 * digits_of(text, groups[HOUR], 2) + digits_of(text, groups[MINUTE], 2) +
+        (offset > 0 && text.text[groups[ZONE_SIGN].rm_so] == '-' ? offset : -offset);
     const int seconds = 60 * minutes + digits_of(text, groups[SECOND], 2);
     groups[FRACTION].rm_so++; /* the point */
     return (struct ref_time){
