@@ -454,6 +454,17 @@ def test_a_reload_that_moves_the_location_asks_to_move_the_state_file(queue):
     assert queue.queued('w') == 10
 
 
+def test_a_location_from_the_environment_outlasts_a_reload(monkeypatch, tmp_path):
+    monkeypatch.setenv('MOSQUITTO_PERSISTENCE_LOCATION', str(tmp_path))
+    with WorkQueue() as queue:
+        queue.worker('w', UNSHARED).leave()
+        queue.signal(signal.SIGHUP)
+        queue.restart()
+        queue.send_jobs()
+        assert (tmp_path / 'subscription-filter.jsonl').exists()
+        assert (queue.queued('w'), queue.log().count(NEW_LOCATION)) == (10, 0)
+
+
 @pytest.mark.parametrize('state_file, n_warnings', [('none', 0), ('{folder}/filters', 1)])
 def test_a_new_location_beside_the_setting_state_file(state_file, n_warnings):
     with WorkQueue(f'plugin_opt_state_file {state_file}\n') as queue:
