@@ -8,6 +8,7 @@ follow_advice.py lists all places that advise. compare_advice.py tries whole fil
 import json
 import re
 
+import manual
 from follow_advice import advice_in, find, grep, rules, run
 
 JAM, EMPTY, ABSENT = '{"errors":[{"type":"jam"}],"t":1}', '{"errors":[],"t":1}', '{"t":1}'
@@ -131,6 +132,44 @@ def test_refusals_of_two_members_and_of_arithmetic_propose_any():
         advice = 'sql:' + find(r'(ANY\(.*\))', run('check', 'sql:' + mistake))
         assert matches(advice, payload='{"list":[%s]}' % wanted)
         assert not matches(advice, payload='{"list":[%s]}' % other)
+
+
+def check_all_elements(rule, name, good, bad_elements):
+    def allows(payload):
+        result = rules({'rules': [rule]}, '--write', '--topic', rule['topic'], '--payload', json.dumps(payload))
+        assert result.returncode in (0, 1), result
+        return result.returncode == 0
+
+    assert not rules({'rules': [rule]}).stderr
+    first, second = good
+    bad_elements += [{first: good[first]}, {second: good[second]}, good | {second: None}, good | {second: 'high'}]
+    for bad in *bad_elements, good | {second: [999]}, None, {}, 5, [good]:
+        assert not allows({name: [good, bad]}), bad
+    for no_list in None, good, 'x', [good] * 256 + bad_elements[:1], [good] * 257:
+        assert not allows({name: no_list}), no_list
+    assert not allows({}) and allows({name: []}) and allows({name: [good] * 256})
+
+
+def test_advice_for_rules_admits_no_bad_element():
+    proposals = {
+        find(r'(NOT ANY\(.*?\))', rules({'rules': [{'name': 'a', 'topic': 't', 'write': mistake}]}))
+        for mistake in (
+            ".list[*].name = 'temp' AND .list[*].value <= 30",
+            'ALL(.list[*].value <= 30)',
+            'MAX(.list[*].value) <= 30',
+            '.list[*].value * 2 <= 60',
+            '.list[*].value <= .list[*].limit',
+        )
+    }
+    good = {'name': 'temp', 'value': 30}
+    for text in proposals | {find(r'(NOT ANY\(.*?\))', run('check', 'sql:30 >= all (.list[*].value)'))}:
+        rule = {'name': 'a', 'topic': 't', 'write': text}
+        check_all_elements(rule, 'list', good, [good | {'name': 'x'}, good | {'value': 31}])
+
+
+def test_the_manuals_rule_admits_no_bad_element():
+    (rule,) = json.loads(manual.example('rule-all-elements'))['rules']
+    check_all_elements(rule, 'c', {'op': 'set', 'v': 100}, [{'op': 'reboot', 'v': 1}, {'op': 'set', 'v': 101}])
 
 
 def test_null_in_a_list_gets_no_filter():
