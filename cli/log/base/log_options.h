@@ -29,6 +29,7 @@ struct log_options {
     enum naming naming;                  /* the highest `naming` in `columns` */
     bool has_timer;                      /* the filter needs the time between messages */
     bool reads_topic;                    /* the filter or the subscription reads the topic */
+    const struct sf_filter *filter;      /* NULL: there is none */
 };
 
 #endif

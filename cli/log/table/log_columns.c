@@ -5,6 +5,7 @@
 #include "cli/log/base/log_time.h"
 #include "filter/base/invariant.h"
 #include "filter/base/number.h"
+#include "filter/subfilter.h"
 
 #include <stdlib.h>
 
@@ -219,6 +220,16 @@ static size_t find_only_one_left(const struct log_header *header, const struct c
     return n_left == 1 ? found : NO_COLUMN;
 }
 
+/* Below time,power, a filter that names .time needs fields, unless it reads $payload, or the payload is JSON. */
+static size_t find_payload(const struct log_header *header, const struct column *columns,
+                           const struct log_options *options) {
+    const size_t left = find_only_one_left(header, columns);
+    const bool needs_fields = left != NO_COLUMN && log_header_has_time_in_filter(header) &&
+                              columns[left].n_of[CELL_JSON] == 0 &&
+                              !strstr(sf_filter_text(options->filter, NULL), "$payload");
+    return needs_fields ? NO_COLUMN : left;
+}
+
 static void guess_topic_and_payload(struct log_header *header, const struct column *columns,
                                     const struct log_options *options) {
     if (!log_header_has(header, ROLE_TOPIC)) {
@@ -229,7 +240,7 @@ static void guess_topic_and_payload(struct log_header *header, const struct colu
         log_header_guess(header, ROLE_PAYLOAD, NO_COLUMN);
     }
     if (!log_header_has(header, ROLE_PAYLOAD)) {
-        log_header_guess(header, ROLE_PAYLOAD, find_only_one_left(header, columns));
+        log_header_guess(header, ROLE_PAYLOAD, find_payload(header, columns, options));
     }
 }
 
@@ -255,6 +266,7 @@ void log_columns_take_date(struct log_header *header, struct sf_text row,
         if (!log_header_has(header, ROLE_DATE) && is_free(header, at) &&
             find_kind(cells_at(&header->syntax, row, at), at, options) == CELL_DATE) {
             log_header_guess(header, ROLE_DATE, at);
+            log_header_find_in_filter(header, options->filter);
         }
     }
 }
@@ -312,6 +324,7 @@ enum cli_exit log_columns_guess(struct log_header *header, const struct line *ro
         count_cells(columns, header, line_content(&rows[i]), options);
     }
     guess_time(header, columns);
+    log_header_find_in_filter(header, options->filter);
     guess_topic_and_payload(header, columns, options);
     const bool is_table =
         header->rank > HEADER_WORDS || log_header_has_time(header) || has_readings(header, columns);

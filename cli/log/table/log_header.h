@@ -36,6 +36,8 @@ struct log_header {
     bool is_named[N_ROLES]; /* by a flag, so no guess changes it */
     /* --time-column none. A column with the title time keeps its role: as a field, it would make each row a change. */
     bool ignores_time;
+    bool is_in_filter
+        [N_ROLES]; /* the filter's condition names the date or the time, so that is a field too */
 };
 
 /* What a line would be as a header. */
@@ -57,6 +59,16 @@ const struct column_name *log_header_name(struct log_header *header,
 /* Report a name that log_header_name returned, with the titles to choose from. */
 void log_header_complain(const struct log_header *header, const struct column_name *wrong);
 
+/* The title of a role's column. It is empty if no column has that role. */
+struct sf_text log_header_title(const struct log_header *header, enum column_role role);
+
+/* Whether a path such as .time or ."Created At" is the title of a role's column. */
+bool log_header_is_path(const struct log_header *header, enum column_role role,
+                        struct sf_text path);
+
+/* Set is_in_filter, when the date and the time have their columns. `filter` may be NULL. */
+void log_header_find_in_filter(struct log_header *header, const struct sf_filter *filter);
+
 /* N_ROLES: it has none. */
 enum column_role log_header_role_of(const struct log_header *header, size_t column);
 
@@ -72,6 +84,10 @@ bool log_header_has_guess(const struct log_header *header);
 
 static inline bool log_header_has(const struct log_header *header, enum column_role role) {
     return header->column_of[role] != NO_COLUMN;
+}
+
+static inline bool log_header_has_time_in_filter(const struct log_header *header) {
+    return header->is_in_filter[ROLE_TIME] || header->is_in_filter[ROLE_DATE];
 }
 
 static inline bool log_header_has_time(const struct log_header *header) {
