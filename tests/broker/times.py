@@ -111,6 +111,9 @@ def test_forms_of_times():
         'rtl_433': lambda age: site.iso(age, 1)[:19].replace('T', ' ') + '+0100',
         'rtl_433, unix': lambda age: str(int(site.ago(age))),
         'Frigate': site.ago,
+        'ThingSpeak': lambda age: site.iso(age)[:19].replace('T', ' ') + ' UTC',
+        'Ruby': lambda age: site.iso(age, 1)[:19].replace('T', ' ') + ' +0100',
+        'Java': lambda age: site.iso(age, 1) + '[Europe/Berlin]',
         **{unit: lambda age, unit=unit: int(site.ago(age) * unit) for unit in (1, 10**3, 10**6, 10**9)},
     }
     fresh, old = site.connect('a', 't?sql:age(.t) < 300'), site.connect('b', 't?sql:AGE(.t) > 5 * 60')
@@ -143,6 +146,17 @@ def test_a_retained_message_without_a_time():
         client.subscribe('t?sql:AGE(received) < 60')
         assert names(client) == expected
         site.wait(30)
+
+
+def test_the_filter_for_messages_without_a_time_keeps_wills():
+    site = Site('plugin_opt_publisher true')
+    (condition,) = (span for span in manual.code_spans(manual.example('age-of-received')) if 'AGE(' in span)
+    site.publish(site.report('old'), retain=True)
+    site.wait(300)
+    client = site.connect('a', f't?sql:{condition}')
+    site.publish(site.report('online'))
+    site.connect('b', will=('t', site.report('offline'), 1, 0)).disconnect(with_will=True)
+    assert names(client) == ['online', 'offline']
 
 
 @pytest.mark.parametrize('setting', ['', 'plugin_opt_notes messages'])
