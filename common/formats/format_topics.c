@@ -58,7 +58,7 @@ static inline unsigned take_level(const char **rest) {
     if (at == NULL) {
         return NO_LEVEL;
     }
-    for (; *at != '/' && *at != '\0'; at++) {
+    for (; !topic_level_ends(*at); at++) {
         hash = hash * 33 + (uint8_t)*at;
     }
     *rest = *at == '\0' ? NULL : at + 1;

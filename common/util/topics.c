@@ -33,6 +33,28 @@ bool topic_filters_overlap(const char *a, const char *b) {
     }
 }
 
+static const char *level_end(const char *at) {
+    while (!topic_level_ends(*at)) {
+        at++;
+    }
+    return at;
+}
+
+/* Move both to the end of a level. false: that of `outer` does not cover the other. Levels are
+ * short, so loops are faster than strcspn and memcmp. */
+static bool pass_level(const char **inner, const char **outer) {
+    if (**outer == '+') {
+        *inner = level_end(*inner);
+        *outer = level_end(*outer);
+    }
+    for (; !topic_level_ends(**outer); ++*inner, ++*outer) {
+        if (**inner != **outer) {
+            return false;
+        }
+    }
+    return topic_level_ends(**inner);
+}
+
 bool topic_filter_is_within(const char *inner, const char *outer) {
     if ((inner[0] == '$') != (outer[0] == '$')) {
         return false;
@@ -41,14 +63,9 @@ bool topic_filter_is_within(const char *inner, const char *outer) {
         return true;
     }
     while (*outer != '#') {
-        size_t inner_bytes = strcspn(inner, "/");
-        size_t outer_bytes = strcspn(outer, "/");
-        if (*inner == '#' ||
-            (*outer != '+' && (inner_bytes != outer_bytes || memcmp(inner, outer, inner_bytes) != 0))) {
+        if (*inner == '#' || !pass_level(&inner, &outer)) {
             return false;
         }
-        inner += inner_bytes;
-        outer += outer_bytes;
         if (*inner == '\0' || *outer == '\0') { /* a/# matches a as well */
             return *inner == '\0' && (*outer == '\0' || strcmp(outer, "/#") == 0);
         }

@@ -6,6 +6,11 @@
 
 #include <stdbool.h>
 
+/* Whether a level ends at this character. The first comparison decides for letters and digits. */
+static inline bool topic_level_ends(char c) {
+    return (unsigned char)c <= '/' && (c == '/' || c == '\0');
+}
+
 /* Whether there is a topic that matches both topic filters. One of them can also be a topic. Only topic filters that
  * begin with '$' match topics that begin with '$'. */
 bool topic_filters_overlap(const char *a, const char *b);
