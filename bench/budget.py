@@ -18,6 +18,7 @@ from typing import Iterator
 import crowd
 import offline
 import payloads
+import protobuf
 import rig
 import sparkplug
 
@@ -108,6 +109,9 @@ def main(arguments: list[str], update: bool) -> int:
         counted[f"offline/{value}"] = round(offline.count([*CALLBACKS, mosquitto], plugin, settings, n_online=1, n_offline=31), 1)
     binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
     counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
+    text = protobuf.LOADS["json"].cost(mosquitto, plugin)
+    for name in ("protobuf", "json-beside-100"):
+        counted[f"{name}/100 json"] = round(100 * protobuf.LOADS[name].cost(mosquitto, plugin) / text, 1)
     doubles, floats = (count_metrics(mosquitto, plugin, payloads.LOADS[name]) for name in ("doubles", "floats"))
     counted["doubles/100 floats"] = round(100 * doubles / floats, 1)
     for name in BATCHES:

@@ -92,8 +92,12 @@ def tiny(code: str, n: int) -> bytes:
     return struct.pack(f'<{n}{code}', *(r.uniform(1, 9) * {'f': 1e-37, 'd': 1e-300}[code] for _ in range(n)))
 
 
-def sparkplug_array(datatype: int, content: bytes) -> Callable[[int, int], bytes]:
-    return lambda seq, _: f(1, seq) + f(2, f(1, b'a') + f(4, datatype) + f(16, content))
+def sparkplug_floats(content: bytes) -> Callable[[int, int], bytes]:
+    return lambda seq, _: f(1, seq) + f(2, f(1, b'a') + f(4, 30) + f(16, content))
+
+
+def largest_birth(seq: int, _: int) -> bytes:
+    return f(1, seq) + b''.join(f(2, f(1, b'm%06d' % (seq + i)) + f(2, i) + f(4, 9)) for i in range(100_000))
 
 
 @dataclass
@@ -134,7 +138,7 @@ COSTLIEST = {
     'empty-entries': UNREAD(with_extra(f(5, b'') * 32000)),
     'shuffled-entries': UNREAD(with_extra(shuffled_map(13000))),
     'timestamps': UNREAD(with_extra(f(6, b'') * 32000)),
-    'oneofs': Load(with_extra((f(7, b'') + f(8, 1)) * 500)),
+    'all-at-once': UNREAD(with_extra(f(2, tiny('f', 4500)) + f(4, b'') * 520 + f(5, b'') * 23000)),
 }
 LOADS = {
     'json': TYPICAL(as_json, 'fleet/van7/json', n_entries=0),
@@ -145,8 +149,8 @@ LOADS = {
     'list-x10': Load(with_extra(f(1, report(1)) * 250)),
     'map': Load(with_extra(shuffled_map(500))),
     'map-x10': Load(with_extra(shuffled_map(5000))),
-    'sparkplug-floats': UNREAD(sparkplug_array(30, tiny('f', 16000)), ARRAYS, n_entries=0),
-    'sparkplug-doubles': UNREAD(sparkplug_array(31, tiny('d', 8000)), ARRAYS, n_entries=0),
+    'sparkplug-floats': UNREAD(sparkplug_floats(tiny('f', 16000)), ARRAYS, n_entries=0),
+    'sparkplug-birth': UNREAD(largest_birth, ARRAYS.replace('DDATA', 'DBIRTH'), n_entries=0, n=1),
     **COSTLIEST,
 }
 # The cost of one load, divided by that of another, and the limit for it.
@@ -155,7 +159,7 @@ RATIOS = [
     ('json-beside-100', 'json', 1.05),
     ('list-x10', 'list', 12),
     ('map-x10', 'map', 12),
-    *((name, 'sparkplug-doubles', 1.01) for name in COSTLIEST),
+    *((name, 'sparkplug-birth', 1) for name in COSTLIEST),
 ]
 
 
