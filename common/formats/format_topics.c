@@ -28,6 +28,16 @@ struct type_index {
 
 const struct format_topics format_all_topics = {2, (char *[]){(char[]){"#"}, (char[]){SPARKPLUG_CERTIFICATES "#"}}};
 
+bool format_topics_init_all(struct format_topics *topics, struct proto_schema *schema) {
+    topics->typed = malloc(sizeof *topics->typed);
+    if (topics->typed == NULL) {
+        proto_schema_free(schema);
+        return false;
+    }
+    topics->typed[topics->n_typed++] = (struct typed_topic){strdup("#"), schema};
+    return topics->typed->filter != NULL && format_topics_index(topics, topics->typed);
+}
+
 void format_topics_deinit(struct format_topics *topics) {
     for (size_t i = 0; i < topics->n; i++) {
         free(topics->filters[i]);

@@ -28,6 +28,11 @@ struct format_topics {
 /* Topic filters that match every Sparkplug topic, also the copies of births in $sparkplug/certificates/. */
 extern const struct format_topics format_all_topics;
 
+/* Give zeroed `topics` one Protobuf entry, on #. This takes `schema`, even if it fails. false: out of memory; call
+ * format_topics_deinit in any case. */
+bool format_topics_init_all(struct format_topics *topics, struct proto_schema *schema)
+    __attribute__((warn_unused_result));
+
 /* Free the lists, with their topic filters and schemas. */
 void format_topics_deinit(struct format_topics *topics);
 

@@ -8,7 +8,6 @@ import re
 import signal
 import subprocess
 import tempfile
-from functools import cache
 from pathlib import Path
 
 import mqtt
@@ -17,6 +16,7 @@ from cases import skip_without, to_close
 from connection import Connection, read_varint
 from notes_site import tool
 from process import STORES, Broker
+from proto_wire import compiled
 
 skip_without('protoc')
 
@@ -123,18 +123,11 @@ RIGHT = [
 # fmt: on
 
 
-def protoc(schema, *arguments, text=b''):
+def encoded(text):
+    """A t.M, from Protobuf's text format."""
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, 'x.proto').write_text(schema)
-        done = subprocess.run(
-            ['protoc', *arguments, 'x.proto'], cwd=folder, input=text, stdout=subprocess.PIPE, check=True
-        )
-    return done.stdout
-
-
-@cache
-def compiled(schema):
-    return protoc(schema, '--include_imports', '--descriptor_set_out=/dev/stdout')
+        Path(folder, 'x.proto').write_text(SCHEMA)
+        return subprocess.check_output(['protoc', '--encode=t.M', 'x.proto'], cwd=folder, input=text.encode())
 
 
 class Site:
@@ -259,10 +252,24 @@ def test_a_struct_as_the_message():
 
 
 def test_notes_are_few_and_short():
-    values = ''.join(f'{"LONG_" * 40}{i} = {i};' for i in range(1000))
+    values = ''.join(f'{"LONG_" * 40}{i} = {i};' for i in range(10))
     site = Site(schema=f'syntax = "proto3"; package t; enum E {{ {values} }} message M {{ E e = 1; }}')
     notes = site.tried(subscription='t/1?' + '&'.join(f'.e!={i * "x"}{"é" * 90}' for i in range(9)))
     assert len(notes) == 5 and all(note.endswith(', ...') for note in notes)
+
+
+def test_the_work_for_a_large_enum_is_limited():
+    """The check stops after a few ms, so the last mistake of each kind of request gets no note."""
+    values = ''.join(f'CODE_{i} = {i};' for i in range(1000))
+    site = Site(schema=f'syntax = "proto3"; package t; enum E {{ {values} }} message M {{ E e = 1; }}')
+    costly = f".e = 'x{'_' * 1000}'"
+    assert len(site.tried(subscription=f't/1?sql:{costly} AND .last = 1')) == 1
+    assert len(site.notes(site.connect(f't/1?sql:{costly}', 't/2?.last=1'))) == 1
+    assert len(site.notes(site.connect('t/2?.last=1'))) == 1
+    rules = [{'name': f'r{i}', 'topic': 't/#', 'read': text} for i, text in enumerate([costly, '.last=1'])]
+    assert len(site.ask('testRules', access='read', topic='t/1', rules=rules)['notes']) == 1
+    site.broker.write('config.json', json.dumps({'formats': [ENTRY], 'rules': rules}))
+    assert site.reload().count('too much') == 2
 
 
 def random_message(draw, depth=0):
@@ -342,7 +349,7 @@ def true_conditions(draw, path, value):
 def test_no_note_on_filters_that_match_random_messages():
     draw, site, n_conditions = random.Random(SEED), Site('plugin_opt_max_expression_bytes 60000'), 0
     texts = ''.join(f'many {{ {random_message(draw)} }}' for _ in range(N_RANDOM))
-    rest = protoc(SCHEMA, '--encode=t.M', text=texts.encode())
+    rest = encoded(texts)
     while rest:
         length, start = read_varint(rest, 2)
         message, rest = {'topic': 't/1', 'payloadHex': rest[start : start + length].hex()}, rest[start + length :]
@@ -510,7 +517,7 @@ def test_by_default_a_client_learns_no_name():
         for payload in b'\x1a\x01x', b'\x1d\0\0\0\0' * 2:  # oil_temp as a string, and twice
             answers += client.ask(mqtt.publication('t/w', payload, qos=1), mqtt.PUBACK)
     site.publish(*[COUNT_5, b'\x1a\x01x'] * 15)
-    site.write_schema(SCHEMA + 'message Unused {}')
+    site.write_schema(SCHEMA.replace('Empty {}', 'Empty { bool new = 1; }'))
     site.reload()
     site.broker.pass_time(11_000)
     assert 'oil_temp' in str(site.notes())

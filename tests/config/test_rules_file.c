@@ -219,8 +219,8 @@ static void test_notes_about_formats(void) {
         snprintf(advice, sizeof advice, "add {\"topic\": \"%s\"", rows[i].advice);
         struct rules *rules = read_text(text, error);
         REQUIRE(rules != NULL, "%s: %s", text, error);
-        rule_lint_formats(rules,
-                          &(struct format_topics){rows[i].format != NULL, (char *[]){format}});
+        rule_lint_formats(
+            rules, &(struct format_topics){rows[i].format != NULL, (char *[]){format}}, UINT64_MAX);
         const char *notes = notes_of(rules);
         CHECK(rows[i].advice[0] == '\0' ? notes[0] == '\0' : strstr(notes, advice) != NULL,
               "%s: %s", text, notes);
