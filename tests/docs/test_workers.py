@@ -276,7 +276,8 @@ def test_a_job_with_qos_0_gets_no_puback():
     site.shop.ping(mqtt.publication('orders', b'{"amount":500}', []))
     site.done.await_line('500')
     site.order(1)
-    assert '(Mid: 1,' in site.log.await_line('Received PUBACK from w1')
+    site.log.await_line('Received PUBACK from w1 (Mid: 1,')
+    assert len(site.log.having('Sending CONNACK to w1')) == 1
 
 
 def test_jobs_of_100_kb_run_or_are_reported(site):
