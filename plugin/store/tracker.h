@@ -34,7 +34,7 @@
 
 enum {
     MAX_NESTED = 4,
-    LARGE_SECTION = 2000, /* members. In a smaller section, prefetching clients gains too little */
+    LARGE_SECTION = 500,  /* members. In a smaller section, prefetching clients gains too little */
     PREFETCH_AHEAD = 8,   /* members */
 };
 
