@@ -169,6 +169,14 @@ function checkSameElement() {
         // No element has two labels.
         [`cam?sql:${both}`, LABEL, 'condition', {value: 'car'}, [`Replace it: cam?sql:${both.replace('person', 'car')}`,
             `Both at once: cam?sql:${both} AND .d[*].label = 'car'`, 'New filter: cam?.d[*].label=car']],
+        [`cam?sql:${both} AND .d[*].label = 'car'`, 'cam .d[0].x%20y', 'condition', {isAny: true},
+            `cam?sql:${both} AND .d[*].label = 'car' AND .d[*]."x y" < 1`],
+        // Only the key-value clause holds for "E12".
+        ['cam?.id!=0&.d[*].label=person', CONF, 'condition', sure, [
+            `In the same element (".id is not 0" then holds back words): cam?sql:.id <> 0 AND ${both}`,
+            `In any elements: cam?.id!=0&${apart}`]],
+        ['cam?.id!=x&.d[*].label=person', CONF, 'condition', sure, [
+            `In the same element: cam?sql:.id <> 'x' AND ${both}`, `In any elements: cam?.id!=x&${apart}`]],
     ]);
     const cautionOf = (filter, place, changes) =>
         point(menuAt({topic: 'cam', filter}, place), 'condition', changes).caution;
@@ -192,6 +200,7 @@ function checkClausesInSql() {
     const clauses = [
         '.v=5',
         '.v==008',
+        '.v=0.7e+1',
         '.v>=5',
         '.v=true',
         ".v!=it's",

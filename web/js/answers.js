@@ -141,7 +141,7 @@ function withTypedCondition({why, answers}, menu, condition, fresh) {
             ...answer,
             filter,
             hasIf: true,
-            label: labelOf(isNamed && answer.label, ways.length > 1 && label.toLowerCase(), words),
+            label: labelOf(isNamed && answer.label, ways.length > 1 && label[0].toLowerCase() + label.slice(1), words),
         }));
     };
     const kept = answers.flatMap((answer) => withIf(answer));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Two conditions on "any element" of a list can be true for different elements. This offers ANY, which asks for one.
+ * Two conditions on "any element" of a list can be true for different elements. ANY requires the same element.
  */
 'use strict';
 
@@ -8,7 +8,7 @@
 
 /** A key-value constant that is compared with a JSON value. @param {string} text without escapes */
 const jsonConstantInSql = (text) =>
-    /^(true|false|-?(0|[1-9]\d{0,14})(\.\d+)?)$/.test(text) ? text.toUpperCase() : inSql(text);
+    /^(true|false|-?(0|[1-9]\d{0,14})(\.\d+)?([eE][+-]?\d\d?)?)$/.test(text) ? text.toUpperCase() : inSql(text);
 
 /** @param {string} key of a key-value clause */
 const isPathKey = (key) => /^(\$payload|\$)?[.[]/.test(key);
@@ -22,7 +22,7 @@ function keyInSql(key) {
     });
 }
 
-/** '' if SQL cannot have its characters. @param {string} clause */
+/** A key-value clause in SQL; '' if SQL cannot have its characters. @param {string} clause */
 function clauseInSql(clause) {
     const {name = '', relation = '', value = ''} = comparisonIn(clause, '') ?? {};
     const text = unescapeKv(value);
@@ -30,6 +30,20 @@ function clauseInSql(clause) {
     if (isThreshold(relation) || /^\$(qos|payload_bytes|retain)$/.test(name)) constant = text;
     const comparison = `${keyInSql(name)} ${relation.replace('!=', '<>')} ${constant}`;
     return relation && !/\p{C}|%2[3b5]/iu.test(comparison) ? comparison : '';
+}
+
+/** `.v!=5` holds for a word, but `.v <> 5` of SQL does not. @param {string} clause */
+function isNarrowerInSql(clause) {
+    const {name = '', relation, value = ''} = comparisonIn(clause, '') ?? {};
+    return relation == '!=' && isPathKey(name) && !jsonConstantInSql(unescapeKv(value)).startsWith("'");
+}
+
+/** What changes for the user if a filter becomes SQL; '' if nothing does. @param {Parts} parts */
+function warningForSql(parts) {
+    const narrower = parts.dialect ? [] : parts.conditions.filter(isNarrowerInSql);
+    if (narrower.length == 0) return '';
+    const clauses = narrower.map((clause) => `"${inWords(clause, parts)}"`).join(' and ');
+    return ` (${clauses} then ${narrower.length == 1 ? 'holds' : 'hold'} back words)`;
 }
 
 /* ---- the conditions on one list ---- */
@@ -48,8 +62,17 @@ function conditionsOnList({conditions, dialect}, field) {
     return conditions.filter((condition) => list && (insideAny(condition) ?? [condition]).some(isOnList));
 }
 
+/** Whether two conditions on one field exclude each other. @param {string[]} conditions of SQL */
+function hasClash(conditions) {
+    return conditions.some((condition) => {
+        const path = comparisonIn(condition, 'sql')?.name ?? '';
+        const same = comparisonsOf({options: [], conditions, dialect: 'sql'}, {path});
+        return same.some((a) => same.some((b) => a != b && !goesWith({field: a, relation: a.relation}, b)));
+    });
+}
+
 /**
- * A filter in which one element must meet all conditions on the list. '' if none could, or SQL cannot say it.
+ * A filter in which one element must meet all conditions on the list. '' if they clash, or SQL cannot say them.
  * @param {Parts} parts
  * @param {Condition} added
  */
@@ -57,10 +80,7 @@ function withSameElement(parts, added) {
     const conditions = parts.dialect ? parts.conditions : parts.conditions.map(clauseInSql);
     const onList = conditionsOnList({...parts, conditions, dialect: 'sql'}, added.field);
     const inside = onList.flatMap((condition) => insideAny(condition) ?? condition);
-    const clashes = comparisonsOf({options: [], conditions: inside, dialect: 'sql'}, added.field).filter(
-        (old) => !goesWith(added, old) && !(old.relation == added.relation && old.value == added.field.value),
-    );
-    if (conditions.includes('') || onList.length < 2 || clashes.length) return '';
+    if (conditions.includes('') || onList.length < 2 || hasClash(inside)) return '';
     const others = conditions.filter((condition) => !onList.includes(condition));
     return filterOf({...parts, conditions: [...others, `ANY(${inside.join(' AND ')})`], dialect: 'sql'});
 }
@@ -80,7 +100,7 @@ function withElementChoice({why, answers}, before, added) {
         if (!filter) return answer;
         const start = answer.name == 'add' ? 'In' : `${answer.label}, in`;
         return [
-            {...answer, label: `${start} the same element`, filter, isSameElement: true},
+            {...answer, label: `${start} the same element${warningForSql(parts)}`, filter, isSameElement: true},
             {...answer, label: `${start} any elements`},
         ];
     });
