@@ -86,7 +86,9 @@ function showFound() {
     const links = found
         .slice(0, MAX_FOUND)
         .map(({id, title, page}) => make('a', {href: '#' + id}, title, make('small', page == title ? '' : page)));
-    const summary = found.length ? howMany(links.length, found.length, 'result') : 'No page has these words.';
+    let summary = howMany(links.length, found.length, 'result');
+    if (searchable(query) == '') summary = 'The search ignores punctuation. Type a word.';
+    else if (found.length == 0) summary = 'No page has these words.';
     show($('n-found'), query && summary);
     show($('found'), ...links);
     $('pages').hidden = query != '';
