@@ -210,6 +210,7 @@ ONE_CLIENT = {
     'padding': OneClient(in_groups(1000, lambda i: f'.x>{i}'), [PADDING]),
     'padding-get': OneClient(in_groups(1000, lambda i: f'get:.x&silent:{i + 100}s'), [PADDING]),
     'get': OneClient(in_groups(1000, lambda i: f'get:p,q&silent:{i + 100}s'), [QUOTES]),
+    'changed-get': OneClient(in_groups(1000, lambda i: f'silent:1h&changed&get:p,q{i % 64}'), [QUOTES]),
     'get-topic': OneClient(in_groups(1000, lambda i: 'get:.x', LONG_TOPIC), [message(LONG_TOPIC, {'x': 1})]),
     'except': OneClient(in_groups(1000, lambda i: f'changed&except:.f{i % 64}'), [message('t', {'a': [1] * 32000})]),
     'by': OneClient(in_groups(1000, lambda i: f"changed:{','.join(FIELDS)}&by:{i % 100 + 1}"), [fields_with(900)]),
@@ -251,9 +252,12 @@ def longest_pause(arguments: argparse.Namespace, case: OneClient, settings: list
         client, pauses, n_accepted = broker.connect('costly'), [], 0
         for entries in case.subscribes[:most]:
             start = broker.cpu_us()
-            n_accepted += client.request(SUBSCRIBE, subscription(entries), SUBACK)[3:].count(0)
+            codes = client.request(SUBSCRIBE, subscription(entries), SUBACK)[3:]
             client.sync()
             pauses.append(broker.cpu_us() - start)
+            n_accepted += codes.count(0)
+            if any(codes):
+                break
         pauses += [broker.publish([each]) for each in case.live * 2]
     return max(pauses) / 1000, n_accepted
 

@@ -264,10 +264,9 @@ static void add_to_hash(void *user, const char *text, size_t bytes) {
 static void read_payload(const struct sf_filter *filter, const struct throttle_host *host,
                          struct throttle_message *message, struct sample *sample) {
     struct hasher hasher = {.host = host, .message = message};
-    enum sf_content content =
-        sf_delivery_n(sf_filter_delivery(filter), SF_LIST_GET) == 0
-            ? SF_CONTENT_UNREADABLE
-            : sf_write_payload(filter, message->content, add_to_hash, &hasher);
+    enum sf_content content = sf_delivery_n(sf_filter_delivery(filter), SF_LIST_GET) == 0
+                                  ? SF_CONTENT_UNREADABLE
+                                  : sf_write_pieces(filter, message->content, add_to_hash, &hasher);
     sample->words[0] = content == SF_CONTENT_TEXT ? hasher.hash : hash_payload(host, message);
 }
 

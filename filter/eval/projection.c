@@ -7,12 +7,17 @@
 #include "filter/json/json.h"
 
 /* Write a field as a value of JSON. */
-static void write_json(struct sf_message *message, uint32_t slot, sf_write_fn *write, void *user) {
+static void write_json(struct sf_message *message, uint32_t slot, bool escapes, sf_write_fn *write,
+                       void *user) {
     struct sf_text json;
     enum sf_content content = sf_read_json(message, slot, &json.data, &json.bytes);
     if (json.data == NULL) {
         (void)sf_read_text(message, slot, &json.data, &json.bytes);
-        sf_write_json_string(json, write, user);
+        if (escapes) {
+            sf_write_json_string(json, write, user);
+        } else {
+            write(user, json.data, json.bytes);
+        }
     } else if (content == SF_CONTENT_TEXT && strchr("NI-", json.data[0]) != NULL) {
         write(user, "null", 4); /* NaN and Infinity are not in JSON */
     } else {
@@ -22,7 +27,7 @@ static void write_json(struct sf_message *message, uint32_t slot, sf_write_fn *w
 
 /* Write an object with the fields that are there. */
 static void write_object(const struct sf_delivery *delivery, struct sf_message *message,
-                         sf_write_fn *write, void *user) {
+                         bool escapes, sf_write_fn *write, void *user) {
     const char *name = delivery->names;
     const char *before = "{";
     for (size_t i = delivery->starts[SF_LIST_GET]; i < delivery->starts[SF_LIST_GET + 1]; i++) {
@@ -32,7 +37,7 @@ static void write_object(const struct sf_delivery *delivery, struct sf_message *
         if (content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER) {
             write(user, before, 1);
             write(user, name, strlen(name));
-            write_json(message, delivery->slots[i], write, user);
+            write_json(message, delivery->slots[i], escapes, write, user);
             before = ",";
         }
         name += strlen(name) + 1;
@@ -82,14 +87,24 @@ enum sf_content sf_find_payload(const struct sf_filter *filter, struct sf_messag
     return find_values(filter, message, &text);
 }
 
-enum sf_content sf_write_payload(const struct sf_filter *filter, struct sf_message *message,
-                                 sf_write_fn *write, void *user) {
+static enum sf_content write_values(const struct sf_filter *filter, struct sf_message *message,
+                                    bool escapes, sf_write_fn *write, void *user) {
     struct sf_text text = {0};
     const enum sf_content found = find_values(filter, message, &text);
     if (found == SF_CONTENT_TEXT && sf_delivery_n(filter->delivery, SF_LIST_GET) == 1) {
         write(user, text.data, text.bytes);
     } else if (found == SF_CONTENT_TEXT) {
-        write_object(filter->delivery, message, write, user);
+        write_object(filter->delivery, message, escapes, write, user);
     }
     return found;
+}
+
+enum sf_content sf_write_payload(const struct sf_filter *filter, struct sf_message *message,
+                                 sf_write_fn *write, void *user) {
+    return write_values(filter, message, true, write, user);
+}
+
+enum sf_content sf_write_pieces(const struct sf_filter *filter, struct sf_message *message,
+                                sf_write_fn *write, void *user) {
+    return write_values(filter, message, false, write, user);
 }

@@ -116,6 +116,12 @@ void message_set_payload(struct message *message, const struct mosquitto_evt_acl
     }
 }
 
+void message_lend_payload(struct message *message, const struct mosquitto_evt_acl_check *check) {
+    message->decoding.input.topic = check->topic;
+    message->decoding.input.payload.data = check->payload;
+    sf_message_lend_payload(message->bound, (struct sf_text){check->payload, check->payloadlen});
+}
+
 bool message_init(struct message *message, struct sf_schema *schema) {
     *message = (struct message){.bound = sf_message_new(schema)};
     return message->bound != NULL;

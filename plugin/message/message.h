@@ -37,12 +37,9 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
  * filter reads it. */
 void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
 
-/* The same if `check` may be about another message, whose payload is as long and too long for filters. The engine still
- * looks at how it begins. */
-static inline void message_change_payload(struct message *message, const struct mosquitto_evt_acl_check *check) {
-    message->needs_payload = true;
-    message_set_payload(message, check);
-}
+/* The same if `check` may be about another message, whose payload is as long and too long for filters. Filters must run
+ * before the callback returns. */
+void message_lend_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
 
 /* Whether the bound message has this topic. */
 static inline bool message_has_topic(const struct message *message, const char *topic) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "filter/host.h"
 #include "tests/support/engine.h"
 #include "tests/support/fixture.h"
 #include "tests/support/runner.h"
@@ -23,6 +24,14 @@ static void check(const struct sf_filter *filter, enum sf_truth expected) {
 
 /* No memory is there: to look at it would end the test. */
 static const char *const nowhere = (const char *)16;
+
+static void test_a_lent_payload_that_is_too_long_is_not_read(void) {
+    open_fixture();
+    const struct sf_filter *filter = compile(".a=1");
+    reset();
+    sf_message_lend_payload(fixture.message, (struct sf_text){nowhere, SF_MAX_PAYLOAD_BYTES + 1});
+    check(filter, SF_UNKNOWN);
+}
 
 static void test_payload_is_not_read_for_other_fields(void) {
     open_fixture();
@@ -259,6 +268,7 @@ static void test_the_field_that_was_meant_is_found_in_the_longest_payload(void) 
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
+        TEST(test_a_lent_payload_that_is_too_long_is_not_read),
         TEST(test_payload_is_not_read_for_other_fields),
         TEST(test_payload_is_not_kept_when_nobody_reads_it),
         TEST(test_payload_is_read_once),

@@ -50,7 +50,7 @@ COUNT_CALLS(enum sf_content, sf_read_text, READ, 1,
             (struct sf_message *message, uint32_t slot, const char **text, size_t *bytes), (message, slot, text, bytes))
 COUNT_CALLS(uint64_t, sf_digest_values, DIGEST, 1,
             (struct sf_message *message, const uint64_t key[2], const uint32_t *ignored, size_t n), (message, key, ignored, n))
-COUNT_CALLS(enum sf_content, sf_write_payload, WRITE, 1,
+COUNT_CALLS(enum sf_content, sf_write_pieces, WRITE, 1,
             (const struct sf_filter *filter, struct sf_message *message, sf_write_fn *write, void *user), (filter, message, write, user))
 COUNT_CALLS(enum sf_content, sf_find_payload, FIND, 1,
             (const struct sf_filter *filter, struct sf_message *message), (filter, message))
@@ -75,6 +75,9 @@ static void offer_to_all(const char *first, const char *second) {
     size_t bytes = (size_t)sprintf(payload, "{\"a\":\"%*d\",\"b\":1}", LONG_BYTES, 0);
     REQUIRE(sf_message_reset(world->message) == SF_OK, "out of memory");
     (void)sf_message_set_payload(world->message, payload, bytes);
+    static char quotes[LONG_BYTES];
+    memset(quotes, '"', sizeof quotes);
+    (void)sf_message_add(world->message, "p", 1, quotes, sizeof quotes);
     struct sample_cache cache;
     struct throttle_message message = {
         .topic = "t",
@@ -112,6 +115,7 @@ static void test_the_work_is_done_once(void) {
         {"spike:.b:1", "spike:.b:1", READ},
         {"every:1m&get:.a", "every:1m&get:.a", FIND},
         {"changed&get:.a,.b", "every:1m&get:.a,.b", WRITE},
+        {"changed&get:p,.b", "changed&get:.b,p", LONG_HASH},
         {"changed:.a&by:1", "changed:.a&by:2", LONG_NUMBER},
         {"every:1m&unless:.a", "every:2m&unless:.a", LONG_NUMBER},
         {"becomes&.b=1", "becomes&.b<2", TRIM},
