@@ -238,6 +238,24 @@ def test_right_filters():
         assert not any(notes_everywhere(site, expression).values()), expression
 
 
+def test_the_advice_works():
+    site = Site()
+    payload = encoded('oil_temp: 2 mode: RUN list: 1 tags { key: "k" value: 1 } at { seconds: 1800000001 }')
+    for mistake, pattern, form in [
+        ('.oilTemp>1', r'it has (\w+)$', '.{}>1'),
+        ('.mode=run', r'it has (\w+)$', '.mode={}'),
+        ('.mode=1', r'read as (\w+)$', '.mode={}'),
+        ('.mode>0', r'names with (\w+)$', "sql:.mode {} ('RUN')"),
+        ('.list=1', r'so (\S+) or', '.list{}=1'),
+        ('.at>1800000000', r'and (\w+) give', 'sql:{}(.at) > 1800000000'),
+        ('sql:.count IS NULL', r'such as (\w+),', 'sql:.count = {}'),
+    ]:
+        wrong = tool('match', site.format, mistake, '--payload-hex', payload.hex())
+        mended = form.format(re.search(pattern, wrong.stderr, re.M)[1])
+        right = tool('match', site.format, mended, '--payload-hex', payload.hex())
+        assert (wrong.returncode, right.returncode, right.stderr) == (1, 0, ''), mended
+
+
 def test_presence_in_proto2():
     site = Site(schema='''syntax = "proto2"; package t;
         message M { required M.Id id = 1; optional int32 speed = 2; optional bool gone = 3 [default = true];
@@ -442,6 +460,13 @@ def test_notes_on_the_topic_of_an_entry():
             assert [note in text for text in found] == [True] * bool(note), said
 
 
+def test_an_entry_without_messages_is_logged():
+    site = Site(formats=[ENTRY, ENTRY | {'topic': 'typo/#'}])
+    site.publish(COUNT_5)
+    site.broker.pass_time(61_000)
+    assert '1 of the config_file\'s entries yet: format "protobuf" on typo/#.' in site.new_log()
+
+
 # ---- after a start, and with a new schema ----
 
 
@@ -630,7 +655,9 @@ def test_match_and_rules_decode():
             assert result.returncode == code, result
             assert ('t.M' in result.stdout) == (payload == b'\x10'), result
     assert notes_of_tool('match', site.format, '.mode=1', '--payload-hex=2001') == [f'.mode: {WRONG[".mode!=1"]}']
-    assert '--payload-hex' in tool('match', site.format, '.count<10').stderr
+    (site.broker.folder / 'FILE').write_bytes(COUNT_5 * 40)
+    flag = re.search('use (--payload-hex .*)', tool('match', site.format, '.count=5').stderr)[1]
+    subprocess.run(f'"$TEST_CLI" match {site.format} .count=5 {flag}', shell=True, cwd=site.broker.folder, check=True)
 
 
 def test_a_wrong_format_flag():
