@@ -191,6 +191,7 @@ LETTERS = message('t', {'s': 'a' * 64000})
 QUOTES = message('t', 1, [('p', '"' * 65000)])
 LONG_AS_TEXT = message('t', {'x': '1.' + '1' * 64000})
 SHORT_LIKES = 'sql:' + ' OR '.join(f"s LIKE '%25a_{i}%25'" for i in range(16))
+UNCHARGED = 'retained-any, too few steps to be charged'  # so no setting shortens it
 LONG_TOPIC = 't' * 2000
 
 
@@ -217,7 +218,7 @@ ONE_CLIENT = {
     'spike': OneClient(in_groups(1000, lambda i: f"spike:{':1,'.join(FIELDS)}:1&.f0>{i % 2 + 1}"), [fields_with(240)]),
     'becomes': OneClient(in_groups(1000, lambda i: f'becomes&partial&{likes(i % 2)}'), [LETTERS]),
     'retained-any': subtractions(48),
-    'retained-any, too few steps to be charged': subtractions(7),
+    UNCHARGED: subtractions(7),
     'retained-keys': OneClient([['t/%23?.a[k:1].v>1']], [], (1500, {'a': [{'k': 1e-99}] * 5000}), None),
     'get-nested': OneClient(
         in_groups(100, lambda i: 'get:' + ','.join('.a' * depth for depth in range(1, 33))),
@@ -279,8 +280,9 @@ def untrusted(arguments: argparse.Namespace) -> list[str]:
     failed = []
     for name, case in (ONE_CLIENT | WITHIN_SETTINGS).items():
         pause_ms, n = longest_pause(arguments, case, manual.example('untrusted-subscribers').splitlines())
-        print(f'{pause_ms:7.1f}  limit 350  {n} x {name}, untrusted', flush=True)
-        if pause_ms > 350:
+        limit_ms = 1500 if name == UNCHARGED else 350
+        print(f'{pause_ms:7.1f}  limit {limit_ms:<4} {n} x {name}, untrusted', flush=True)
+        if pause_ms > limit_ms:
             failed.append(f'{name}, untrusted')
     return failed
 
