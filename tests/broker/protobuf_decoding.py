@@ -361,7 +361,7 @@ def test_a_refusal_keeps_all_settings():
         (good, [{**ENTRY, 'schema': '/' + 'x' * 5000}], 'File name too long', "FILE.proto'"),
         (good, [{**ENTRY, 'schema': None}], 'it needs a "schema"'),
         (good, [{**ENTRY, 'format': 'proto'}], 'there is "sparkplug" or "protobuf"'),
-        (good, [ENTRY, {**ENTRY, 'topic': '+/1'}], "format 2: a topic can have only one type", "'t/#'"),
+        (good, [ENTRY, {**ENTRY, 'topic': '+/1'}], 'format 2: a topic can have only one type', "'t/#'"),
     ]:
         log = site.reload(schema, {'formats': formats, 'rules': rule(write='FALSE')})
         assert all(part in log for part in ['the settings are unchanged', *parts]), log

@@ -16,11 +16,12 @@ from cases import skip_without
 from proto_wire import SCHEMA, compiled, f, nested
 
 skip_without('protoc')
-pytest.importorskip('google.protobuf')
-
-from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2
-from google.protobuf.descriptor import FieldDescriptor as Field
-from google.protobuf.message import DecodeError
+descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2 = (
+    pytest.importorskip('google.protobuf.' + name)
+    for name in ('descriptor_pb2', 'descriptor_pool', 'message_factory', 'timestamp_pb2')
+)
+Field = pytest.importorskip('google.protobuf.descriptor').FieldDescriptor
+DecodeError = pytest.importorskip('google.protobuf.message').DecodeError
 
 IS_LONG = bool(os.environ.get('TEST_LONG'))
 SEED = int(os.environ.get('TEST_SEED', random.getrandbits(32) if IS_LONG else 1))
