@@ -91,7 +91,7 @@ WRONG = {
     'sql:.count IS NOT NULL':           'Compare it with that',
     'sql:.list IS NULL':                'Compare it with that',
     '.raw=a1b2c3d4e5f6':                'hexadecimal',
-    '.raw=A1B2C3D4':                    'hexadecimal',
+    '.raw=A1B2C3D4E5F6':                'hexadecimal',
     '.raw=AQI':                         'hexadecimal',
     '.raw=a:b:':                        'hexadecimal',
     '.raw>5':                           'hexadecimal',
@@ -116,7 +116,7 @@ RIGHT = [
     'sql:.list[0] IS NULL', 'sql:.extra.boxed IS NULL', 'sql:.extra.nothing IS NULL', 'sql:AGE(.lastName) IS NULL',
     '.extra.boxed>1', "sql:.list = '[]'", "sql:.extra.empty = '{}'", "sql:.at > '2026-01-01T00:00:00Z'",
     "sql:.at BETWEEN '2026-01-01T00:00:00Z' AND '2027-01-01T00:00:00Z'", 'sql:EPOCH(.at) > 5', '.took>1.5', '.raw=AQID',
-    '.raw=AAAAAAAB', '.raw=BAAAAAAA', '.raw=AQ%3D%3D', "sql:.raw <> ''", 'sql:LENGTH(.raw) > 4', 'sql:NOT .on', 'sql:.on = TRUE',
+    '.raw=C50A084A', '.raw=BAABAABAAAEA', '.raw=AQ%3D%3D', "sql:.raw <> ''", 'sql:LENGTH(.raw) > 4', 'sql:NOT .on', 'sql:.on = TRUE',
     '.lastName>5', 'sql:$payload.count = 1', 'sql:."count" = 1', 'get:.', 'changed:.tags,.list&per:$topic[1]',
     'every:1s&partial', '$payload=offline', 'room=a', 'tag:a||b',
 ]
@@ -374,8 +374,8 @@ def test_no_note_on_filters_that_match_random_messages():
         decoded = site.ask('testFilter', expression='get:.', **message)['decoded']
         conditions = list(true_conditions(draw, '', json.loads(decoded, parse_int=Number, parse_float=Number)))
         n_conditions += len(conditions)
-        for at in range(0, len(conditions), 8):
-            expression = 'sql:' + ' AND '.join(conditions[at : at + 8])
+        for at in range(0, len(conditions), 4):  # more could exceed the limit on searches
+            expression = 'sql:' + ' AND '.join(conditions[at : at + 4])
             answer = site.ask('testFilter', expression=expression, **message)
             assert answer.get('match'), (expression, answer)
             usual = site.tried(expression=expression, topic='json', payload=decoded)
