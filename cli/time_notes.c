@@ -35,7 +35,7 @@ static bool has_time_field(const struct log_message *message) {
 
 /* ---- AGE ---- */
 
-/* Whether a field is the member that --time-column names. The two paths can differ, so this compares their places. */
+/* Whether a field is the member that --time-column names. Their paths can differ, so compare their places in the line. */
 static bool is_time_member(struct playback *playback, uint32_t slot) {
     const struct log_message *message = &playback->message;
     const struct sf_text member = message->named[ROLE_TIME].values[0].json;
@@ -69,7 +69,7 @@ static void note_present(struct time_notes *notes, const struct playback *playba
                          bool is_recorded) {
     const struct log_options *options = playback->message.options;
     const bool is_named = options->columns[ROLE_TIME].naming != NOT_NAMED;
-    /* The flag may say none, or a line may lack its member. In a live pipe, the present is right. */
+    /* With --time-column, a line without a time needs no advice. In a live pipe, the present is right. */
     const bool is_expected = playback->clock.stamp.kind == TIME_NONE
                                  ? is_named
                                  : playback->clock.is_live && !is_recorded;
@@ -114,17 +114,18 @@ static bool lists_column(const struct playback *playback, enum sf_option_list li
     return found;
 }
 
-/* These two options compare all fields that `list` does not name. */
+/* changed compares all fields that except: does not name, and every: all that only: does not name. */
 static void note_change(struct time_notes *notes, const struct playback *playback,
                         enum sf_option_list list) {
     const struct log_header *header = &playback->message.format.header;
     for (enum column_role role = ROLE_DATE; role <= ROLE_TIME && !notes->told_change; role++) {
         if (header->is_in_filter[role] && !lists_column(playback, list, role)) {
+            const struct sf_text title = log_header_title(header, role);
             notes->told_change = true;
             complain("note: the condition makes the column \"%s\" a field, so each new time is a "
-                     "change; add that field to %s",
-                     sf_show(log_header_title(header, role)).text,
-                     list == SF_LIST_ONLY ? "only:" : "except:, as in changed&except:.time");
+                     "change; add %s to %s",
+                     sf_show(title).text, sf_show_member(title, true).text,
+                     list == SF_LIST_ONLY ? "only:" : "except:");
         }
     }
 }
@@ -148,21 +149,23 @@ void time_notes_watch(struct time_notes *notes, struct playback *playback, bool 
 
 /* ---- a time column that the filter misses ---- */
 
-static void write_hint(struct playback *playback, enum column_role role, struct sf_text path,
+static void write_hint(struct playback *playback, enum column_role role, uint32_t slot,
                        sf_write_fn *write, void *user) {
     const struct log_header *header = &playback->message.format.header;
     const struct sf_text title = log_header_title(header, role);
-    const bool is_exact = log_header_is_path(header, role, path);
+    bool is_property;
+    const struct sf_text name = sf_filter_field_name(playback->subject->filter, slot, &is_property);
+    const bool is_exact = log_header_is_path(header, role, path_of(playback, slot));
+    const char *word = name.data + sf_text_starts_with(name, ".");
     char hint[512] = "";
     if (is_exact && log_header_has(header, ROLE_PAYLOAD)) {
         snprintf(hint, sizeof hint,
                  "%s is missing, because one column is the whole payload; with --payload-column "
                  "none, each column is a field, so write its title in place of $payload",
-                 sf_show(path).text);
-    } else if (!is_exact && sf_text_starts_with(path, ".") &&
-               sf_text_is_word(title, path.data + 1)) {
-        snprintf(hint, sizeof hint, "%s is missing; the column is .%s", sf_show(path).text,
-                 sf_show(title).text);
+                 sf_show(name).text);
+    } else if (!is_exact && title.bytes > 0 && sf_text_is_word(title, word)) {
+        snprintf(hint, sizeof hint, "%s is missing; the column is %s", sf_show(name).text,
+                 sf_show_member(title, false).text);
     }
     if (hint[0] != '\0') {
         write(user, hint, strlen(hint));
@@ -176,8 +179,8 @@ void time_notes_write_hint(struct playback *playback, sf_write_fn *write, void *
     uint32_t slot;
     for (size_t i = 0; (slot = sf_filter_field(playback->subject->filter, i)) != SF_NO_FIELD; i++) {
         if (!has_value(playback, slot)) {
-            write_hint(playback, ROLE_DATE, path_of(playback, slot), write, user);
-            write_hint(playback, ROLE_TIME, path_of(playback, slot), write, user);
+            write_hint(playback, ROLE_DATE, slot, write, user);
+            write_hint(playback, ROLE_TIME, slot, write, user);
         }
     }
 }

@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import subprocess
 import tempfile
 import time
@@ -116,19 +117,24 @@ def test_grep_says_why_the_time_is_not_a_field():
         title = table.split('\n')[0].split(',')[-1]
         assert count(f'{SINCE} AND .{title} > 5', table, '--payload-column', 'none') == (1, '')
     assert 'the column is .Time\n' in count(SINCE, TABLE.replace('time', 'Time'))[1]
+    assert 'time is missing; the column is .time\n' in count(SINCE.replace('.', ''), TABLE)[1]
+    spaced = TABLE.replace('time', 'Last Seen')
+    assert 'the column is ."Last Seen"\n' in count(SINCE.replace('.time', '"Last Seen"'), spaced)[1]
     assert 'payload-column' not in count(SINCE, 'time,topic,payload\n2026-01-03,a,{"time":"x"}\n')[1]
 
 
-def test_a_time_that_is_a_field_is_a_change():
-    for mistake, words, mended in (
-        ('changed', 'changed&except:.time\n', 'changed&except:.time'),
-        ('every:9d&only:.t', 'to only:\n', 'every:9d&only:.t,.time'),
+@pytest.mark.parametrize('title', ['time', 'Timestamp', '"Last Seen"'])
+def test_a_time_that_is_a_field_is_a_change(title):
+    since = SINCE.replace('time', title)
+    table = TABLE.replace('time', title) + '2026-01-05T08:00:00Z,20,50\n'
+    for mistake, option, mended, n_mended in (
+        ('changed', 'except:', 'changed&except:', 1),
+        ('every:9d&only:.t', 'only:', 'every:9d&only:.t,', 2),
     ):
-        table = TABLE + '2026-01-05T08:00:00Z,20,50\n'
-        n, notes = count(f'{mistake}&{SINCE}', table)
-        assert n == 3 and notes.count(words) == 1
-        assert count(f'{mended}&{SINCE}', table) == (1 if mistake == 'changed' else 2, '')
-    assert count(f'changed:.t&{SINCE}', TABLE) == (1, '')
+        n, notes = count(f'{mistake}&{since}', table)
+        (path,) = re.findall(f'add (.*) to {option}\n', notes)
+        assert n == 3 and count(f'{mended}{path}&{since}', table) == (n_mended, '')
+    assert count(f'changed:.t&{since}', table) == (1, '')
 
 
 def test_age_of_the_time_column_gets_a_note():

@@ -36,8 +36,8 @@ struct log_header {
     bool is_named[N_ROLES]; /* by a flag, so no guess changes it */
     /* --time-column none. A column with the title time keeps its role: as a field, it would make each row a change. */
     bool ignores_time;
-    bool is_in_filter
-        [N_ROLES]; /* the filter's condition names the date or the time, so that is a field too */
+    /* The filter's condition names the date or the time, so that column is a field too. */
+    bool is_in_filter[N_ROLES];
 };
 
 /* What a line would be as a header. */
@@ -66,7 +66,7 @@ struct sf_text log_header_title(const struct log_header *header, enum column_rol
 bool log_header_is_path(const struct log_header *header, enum column_role role,
                         struct sf_text path);
 
-/* Set is_in_filter, when the date and the time have their columns. `filter` may be NULL. */
+/* Set is_in_filter, once the date and the time have their columns. `filter` may be NULL. */
 void log_header_find_in_filter(struct log_header *header, const struct sf_filter *filter);
 
 /* N_ROLES: it has none. */
