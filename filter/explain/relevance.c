@@ -113,3 +113,29 @@ static bool tests_measurement(const struct question *question, const struct sf_n
 bool sf_filter_may_want_other_kind(const struct sf_filter *filter, struct sf_message *message) {
     return answer(&(struct question){filter, message, tests_measurement}, SF_TRUE) != SF_TRUE;
 }
+
+/* Whether a part of the tree reads a path or a User Property that the message lacks. */
+static bool lacks_field(const struct question *question, const struct sf_node *node) {
+    if (node->type != SF_NODE_FIELD) {
+        const struct sf_node *child = node->first;
+        while (child != NULL && !lacks_field(question, child)) {
+            child = child->next;
+        }
+        return child != NULL;
+    }
+    const struct sf_field *field =
+        node->field.source == SF_SOURCE_FUNCTION ? node->field.argument : &node->field;
+    const uint32_t slot = sf_fields_find(&question->filter->schema->fields, field);
+    struct sf_text text;
+    return (field->source == SF_SOURCE_PAYLOAD || field->source == SF_SOURCE_PROPERTY) &&
+           slot != SF_NO_SLOT &&
+           sf_read_text(question->message, slot, &text.data, &text.bytes) == SF_CONTENT_MISSING;
+}
+
+static bool tests_own_measurement(const struct question *question, const struct sf_node *node) {
+    return tests_measurement(question, node) && !lacks_field(question, node);
+}
+
+bool sf_filter_may_match_other_values(const struct sf_filter *filter, struct sf_message *message) {
+    return answer(&(struct question){filter, message, tests_own_measurement}, SF_TRUE) == SF_TRUE;
+}

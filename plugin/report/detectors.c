@@ -232,7 +232,7 @@ static bool suspects_time(struct examination *exam) {
     return exam->may_work && sf_filter_find_unread_time(exam->filter, exam->copy->message) != SF_NO_FIELD;
 }
 
-/* Warn before a message is lost. This keeps copies off the fast path, so it ends, unless the filter is an alarm. */
+/* Warn before a message is lost. This slows every copy, so it stops after PLENTY of them, except for alarms. */
 static bool suspects_early_time(struct examination *exam) {
     if (!detectors_is_patient(exam->filter)) {
         detector_set(exam->subscription, DETECT_EARLY_TIME, ++exam->subscription->watch.n_times < PLENTY);
@@ -240,8 +240,9 @@ static bool suspects_early_time(struct examination *exam) {
     return suspects_time(exam);
 }
 
+/* A message of another kind must not use up the only note. */
 static bool confirms_time(struct examination *exam) {
-    return !sf_filter_may_want_other_kind(exam->filter, exam->copy->message);
+    return sf_filter_may_match_other_values(exam->filter, exam->copy->message);
 }
 
 /* Whether another subscription with the same default filter has got the note. Remembers this one. */
@@ -415,8 +416,8 @@ static void note_reason(const struct examination *exam, struct note_writer *writ
 }
 
 /* One message may rightly lack a field, so for the first one the operator is told only of a forgotten dot or a needless
- * prefix. Below a wildcard, many messages may rightly lack it, so there a later note needs a similar field, a decoding fault
- * or another format. */
+ * prefix. Below a wildcard, many messages may rightly lack it, so there a later note needs a similar field, a decoding
+ * fault or another format. */
 static void explain_missing(struct examination *exam, struct note_writer *writer) {
     const bool is_first = exam->subscription->watch.n_missing == 1;
     if (is_first) {

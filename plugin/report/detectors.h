@@ -26,6 +26,7 @@ enum detector_id {
     DETECT_GET,             /* get: affects another subscription. Only slips_note_value uses this bit */
     N_DETECTORS,
 };
+_Static_assert(N_DETECTORS <= 16, "watch_state.pending needs more bits");
 
 /* The bits of watch_state.pending that matter for a copy. `is_delivered`: see struct watched_copy. */
 static inline unsigned detectors_for(enum sf_truth truth, bool is_delivered) {

@@ -10,8 +10,8 @@
 struct mosquitto_evt_acl_check;
 
 #define OTHER_FORMATS_ADVICE                                                                                           \
-    "The payload is not a JSON object or list: set the publisher to JSON, or add Sparkplug and Protobuf topics to "    \
-    "\"formats\" in the config_file"
+    "The payload is not a JSON object or list. If it is a single value, compare $payload. Otherwise set the "          \
+    "publisher to JSON, or add Sparkplug and Protobuf topics to \"formats\" in the config_file"
 
 /* Whether the filter's condition reads a path, but the payload is not JSON with fields, and its topic has no format. */
 bool other_formats_hide_fields(const struct sf_filter *filter, struct sf_message *message,

@@ -52,7 +52,8 @@ def test_the_note_comes_before_a_message_is_lost(expression, n_before):
 
 def test_times_of_other_forms():
     site = Site()
-    for n, time in enumerate(['08:00', 'Thu, 01 Jan 2026 08:00:00 GMT', [2026, 1, 1]]):
+    javascript = 'Thu Jan 01 2026 08:00:00 GMT+0100 (Central European Standard Time)'
+    for n, time in enumerate(['08:00', javascript, [2026, 1, 1]]):
         site.connect(str(n), f't/{n}?{FRESH}')
         site.publish(site.report(1, t=time), topic=f't/{n}')
         assert notes(site)[n].startswith(f'in a message on t/{n}, .t is not a time')
@@ -71,10 +72,29 @@ def test_a_user_property_of_a_retained_message():
 def test_gaps_and_other_kinds_of_message_get_no_note():
     site = Site()
     clients = [site.connect('a', f't/a?{FRESH}'), site.connect('b', f"t/%2B?{FRESH} AND .kind = 'fix'")]
-    gaps = [site.report(1, t=gap, kind='fix') for gap in ('unavailable', 'error 404', '', None, False)]
+    gaps = [
+        site.report(1, t=gap, kind='fix') for gap in ('unavailable', 'error 404', '1 failed. ' * 20, '', None, False)
+    ]
     site.publish(*[*gaps, b'offline', site.report(2, kind='fix')] * 5, topic='t/a')
     site.publish(*[site.report(3, t='21.5 C', kind='air'), site.report(4, t='21.5 C')] * 15, topic='t/b')
     assert [len(received(client)) for client in clients] == [5, 5] and notes(site) == []
+
+
+@pytest.mark.parametrize('expression', [HOT, f'becomes&{HOT}', f'{HOT} AND (.a IS NULL OR .b = 1)'])
+def test_a_device_without_the_measurement_does_not_use_up_the_note(expression):
+    site = Site()
+    site.connect('a', f't/%2B?{expression}')
+    site.publish(site.report(1, t=LOCAL), topic='t/door')
+    assert notes(site) == []
+    site.publish(site.report(2, t=LOCAL, v=90), topic='t/oven')
+    assert the_note(site).startswith('in a message on t/oven')
+
+
+def test_a_time_does_not_hide_a_misspelt_field():
+    site = Site()
+    site.connect('a', f't?{FRESH} AND .tmp > 5')
+    site.publish(site.report(1, t=LOCAL, temp=9), *[site.report(2, temp=9)] * 25)
+    assert 'it has .temp' in the_note(site)
 
 
 def test_each_client_gets_the_note_but_not_the_topic():
@@ -122,6 +142,14 @@ def test_a_payload_that_is_not_json(topic, payload):
     site = Site()
     (note,) = play(site, f'{topic}?.temp>25', [payload])
     assert NOT_JSON in note and '"formats"' in note and '.temp is missing' in note
+
+
+def test_a_single_value():
+    site = Site()
+    (field,) = re.findall(r'single value, compare (\S+)\.', play(site, 't/a?.temp>25', [b'26.5'])[0])
+    client = site.connect('b', f't/a?{field}>25')
+    site.publish(b'24', b'26.5', topic='t/a')
+    assert [message.payload for message in received(client)] == [b'26.5']
 
 
 def test_other_payloads_beside_json():

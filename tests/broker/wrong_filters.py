@@ -102,8 +102,10 @@ def test_length_of_a_list(play):
     empty, full = having('a', []), having('a', [0], [{'code': 1}], ['x', 'y'])
     for mistake in 'sql:LENGTH(.a) > 0', 'sql:LENGTH(.a) = 0':
         notes = play(mistake, [BEAT] + empty * 25)[1]
-        meant = find(r'\.a is a list, but LENGTH .* has (.*)', notes)
+        meant = find(r'\.a is a list, but LENGTH .* write (.*)', notes)
         assert play('sql:' + meant, [BEAT] + empty + full) == (payloads(full), []), mistake
+    both = "sql:LENGTH(.a) BETWEEN 3 AND 9 AND LENGTH(.a) <> 5 AND .tags <> 'x'"
+    find('.tags is a list, and is compared', play(both, [{'a': [1], 'tags': ['x']}])[1])
     assert play('sql:LENGTH(.a) > 0', having('a', '', '[]') * 25)[1] == []
     assert play("sql:.k = 'text' AND LENGTH(.a) > 0", [{'k': 'list', 'a': []}] * 25)[1] == []
 
