@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the machine's user does in several cases."""
 
+import base64
 import re
+import subprocess
+import tempfile
+from pathlib import Path
 
 import manual
 
@@ -41,3 +45,25 @@ def read_column(table, system):
 
 def add_rule(machine, config_file):
     machine.edit(config_file, '{}', '{"rules": [{"name": "r", "topic": "secret", "read": "FALSE"}]}')
+
+
+def add_schema(machine, system):
+    """Follows docs/protobuf.md, but runs protoc outside the machine. This replaces the config_file."""
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, 'fleet.proto').write_text(manual.example('protobuf-schema'))
+        subprocess.run(manual.example('protobuf-compile'), shell=True, check=True, cwd=folder)
+        schema = base64.b64encode(Path(folder, 'fleet.desc').read_bytes()).decode()
+    [config_file], _, [reload] = read_column('config-file-steps', system)
+    machine.run(f'echo {schema} | base64 -d > /tmp/fleet.desc; sudo cp /tmp/fleet.desc {Path(config_file).parent}')
+    machine.run(f'sudo rm {config_file}')
+    machine.append(config_file, manual.example('protobuf-formats'))
+    machine.run(reload)
+
+
+def check_protobuf(machine):
+    """Only the second van's battery is low."""
+    reader = f'{SUBSCRIBE} -c -i fleet'
+    machine.run(f"{reader} -t 'fleet/+/up?get:.&.battery<20' -E")
+    for battery in 80, 15:
+        machine.run(rf"printf '\x08\x{battery:02x}\x10\x01' | {PUBLISH} -t fleet/van{battery}/up -s")
+    assert machine.run(f'{reader} -t other -C 1') == '{"battery":15,"mode":"DRIVING"}'

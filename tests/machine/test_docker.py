@@ -3,7 +3,7 @@
 
 import manual
 import pytest
-from steps import PUBLISH, add_filter, add_rule, first_delivery, read_column
+from steps import PUBLISH, add_filter, add_rule, add_schema, check_protobuf, first_delivery, read_column
 
 
 @pytest.fixture(autouse=True)
@@ -44,6 +44,10 @@ def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):
     machine.reboot()
     await_broker(machine)
     assert first_delivery(machine) == '26'
+
+    add_schema(machine, 'docker')
+    machine.wait_for(f'{logs} | grep "in force: .*1 format"')
+    check_protobuf(machine)
 
 
 def test_docker_starts_the_broker_after_the_advice_for_upgraders(machine):

@@ -12,6 +12,8 @@ from steps import (
     SUBSCRIBE,
     add_filter,
     add_rule,
+    add_schema,
+    check_protobuf,
     figure,
     first_delivery,
     install,
@@ -40,6 +42,10 @@ def test_a_filter_survives_a_reload_and_a_reboot(machine):
     machine.reboot()
     assert first_delivery(machine) == '26'
     assert figure(machine, 'problems') == '0'
+
+    add_schema(machine, 'Debian')
+    machine.wait_for(f'sudo grep "in force: .*1 format" {log}')
+    check_protobuf(machine)
 
 
 def test_an_upgrade_keeps_an_armed_watchdog(machine):
