@@ -34,6 +34,7 @@ if get_option('b_sanitize').contains('address')
 endif
 
 stopped_clocks = shared_library('stopped_clocks', 'stopped_clocks.c',
+    link_depends: get_variable('sanitizer_first', []), # so each test that preloads one builds both
     include_directories: root_inc,
     override_options: 'b_sanitize=none',
 )
