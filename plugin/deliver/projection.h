@@ -34,7 +34,7 @@ struct projection {
     const struct sf_filter *filter; /* the filter that `text` was made for; NULL: `text` is not valid */
     enum sf_content found;          /* as sf_write_payload says */
     struct json_text text;
-    struct last_choice { /* a result of projection_find, valid until subscriptions->changes increases */
+    struct last_choice { /* the last result of projection_find */
         const struct session *session;
         struct text_buffer topic;
         uint64_t changes;
