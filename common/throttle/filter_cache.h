@@ -46,7 +46,7 @@ struct filter_cache {
 /* Give a filter with options its cache, unless it has one. False: out of memory. */
 SF_MUST_CHECK bool filter_cache_reserve(struct sf_filter *filter);
 
-/* The memory for a part that the options need. With *is_stale_out, the caller must now fill it from `message`. */
+/* The memory for a part that the options need. If *is_stale_out is true, the caller must fill it from `message`. */
 static inline void *filter_cache_take(const struct sf_delivery *delivery, enum cached which,
                                       const struct throttle_message *message, bool *is_stale_out) {
     struct filter_cache *cache = delivery->cache;

@@ -14,7 +14,7 @@ enum {
     OPERATOR_BYTES = 16, /* an operator takes as long as reading this many bytes */
     DECODING_BYTES = 10, /* decoding one byte, of Sparkplug for example, takes as long as reading this many */
     EXPANDED_BYTES = 2,  /* a byte of JSON that is made from Protobuf is written, and then read */
-    FREE_STEPS = 8,      /* comparisons and calculations for each element that are free, even in the longest list */
+    FREE_STEPS = 8,      /* free for each element of the longest list: three comparisons with some arithmetic */
 };
 
 /* Only decoding tells how far a Protobuf message expands; the filter then uses that result. Once the client has missed a

@@ -14,13 +14,13 @@
 #include <stdint.h>
 
 struct retained_budget {
-    size_t max_bytes;                  /* 0: no limit */
-    size_t max_payload_bytes;          /* filters do not read longer payloads */
-    const struct mosquitto *client;    /* only compared. In one turn, the broker serves one client after another */
-    uint64_t bytes;                    /* charged to `client` in this turn */
-    uint64_t element_bytes;            /* the same for elements; it counts only for filters with many steps */
-    bool has_missed;                   /* `client` has missed a message in this turn */
-    uint64_t n_held_back;              /* since the last TICK */
+    size_t max_bytes;               /* 0: no limit */
+    size_t max_payload_bytes;       /* filters do not read longer payloads */
+    const struct mosquitto *client; /* only compared. In one turn, the broker serves one client after another */
+    uint64_t bytes;                 /* charged to `client` in this turn */
+    uint64_t element_bytes; /* charged for elements of lists; only filters with many steps are held back for it */
+    bool has_missed;        /* `client` has missed a message in this turn */
+    uint64_t n_held_back;   /* since the last TICK */
     char first_client[LOG_TEXT_BYTES]; /* the first client that missed a message since the last TICK */
 };
 
@@ -28,7 +28,7 @@ struct retained_budget {
 bool retained_budget_allows(struct retained_budget *budget, const struct sf_filter *filter,
                             const struct mosquitto_evt_acl_check *check);
 
-/* `filter` has decided about that message. Charge the client for the elements of lists, whose number is only known now. */
+/* Charge the client for the elements of lists that `filter` has read. Call this after it has run on an allowed message. */
 void retained_budget_charge_elements(struct retained_budget *budget, const struct sf_filter *filter,
                                      const struct sf_message *message);
 

@@ -37,8 +37,8 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
  * filter reads it. */
 void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
 
-/* The same if `check` may be about another message, whose payload is as long and too long for filters. Filters must run
- * before the callback returns. */
+/* The same for a caller that compares only the length of payloads that are too long for filters. Each call replaces such
+ * a payload. Filters must run before the broker's callback returns. */
 void message_lend_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
 
 /* Whether the bound message has this topic. */
