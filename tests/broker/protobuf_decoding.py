@@ -218,6 +218,8 @@ def test_the_control_api_decodes():
 # A `write` rule, payloads that it allows, and payloads that it denies.
 WRITES = [
     ('.count < 10', [f(2, 5), b'', f(2, 5) + f(1, 1) * 2], [f(2, 50), f(2, 50) + f(2, 5), f(2, b'x'), b'{"count":1}']),
+    # After the six bytes of this level, protobufjs skips four more, and reads a count of 99.
+    ('.count < 10', [f(14, -1) + f(15, b'\0\0' + f(2, 99))], [f(14, 2**35) + f(15, b'\0\0' + f(2, 99))]),
     ('.count IS NULL OR .count >= 5', [f(2, 5)], [b'', b'\xff']),
     ('.count >= 5 OR $payload_bytes = 0', [b''], [f(2, 0)]),
     ('.a IS NULL OR .a < 10', [f(9, 1), f(8, 1)], [f(8, 99) + f(9, 1), f(8, 99) + f(9, 1) + f(8, 1)]),

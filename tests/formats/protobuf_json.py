@@ -79,10 +79,12 @@ VALUES = [
     (f(99, b'new') + f(98, 1) + f(97, 1.0), EMPTY),
     (f(14, 0), '"level":0'),
     (f(11, b''), f'"sub":{EMPTY}'),
-    (f(1, 2**32), '"on":true'),
+    (f(1, 2**28 - 1), '"on":true'),
     (f(2, -1), '"count":-1'),
     (f(2, 2**32 - 1), '"count":-1'),
-    (f(2, 2**32 + 5), '"count":5'),
+    (f(2, 2**35 - 2**32 + 5), '"count":5'),
+    (f(5, 2**35) + f(99, 2**35), '"id":34359738368'),
+    (b'\xb2\x80\x80\x80\0' + b'\x81\x80\x80\x80\0' + b'a', '"raw":"YQ=="'),  # five bytes each
     (f(3, 21.3), '"oil_temp":21.3,'),
     (f(3, math.nan), '"oil_temp":"NaN"'),
     (f(4, 1), '"mode":"RUN"'),
@@ -131,6 +133,13 @@ UNDECODABLE = [
     (f(10, b'\x80'), 'list is cut off'),
     (b'\xa3\x06\xa4\x06', 'another type or format'),  # a group
     (b'\0\0', 'another type or format'),
+    (b'\xf8\x80\x80\x80\x80\0' + b'\1', 'another type or format'),  # a tag of six bytes
+    (b'\x7a' + b'\x80\x80\x80\x80\x80\0', 'another type or format'),  # such a length
+    (f(2, 2**35), 'count is too large for its type'),
+    (f(2, 2**63 - 1) + f(2, 1), 'count is too large'),
+    (f(4, 2**35), 'mode is too large'),
+    (f(1, 2**32), 'on is too large'),
+    (f(10, b'\1\x80\x80\x80\x80\x80\0'), 'list is too large'),
     (f(2, b'text'), 'count has another type'),
     (f(17, 1), 'many has another type'),
     (f(19, b'\xff') + f(8, 1), 'cut off'),
