@@ -223,6 +223,8 @@ WRITES = [
     ('.count IS NULL OR .count >= 5', [f(2, 5)], [b'', b'\xff']),
     ('.count >= 5 OR $payload_bytes = 0', [b''], [f(2, 0)]),
     ('.a IS NULL OR .a < 10', [f(9, 1), f(8, 1)], [f(8, 99) + f(9, 1), f(8, 99) + f(9, 1) + f(8, 1)]),
+    (".mode IN ('RUN')", [f(4, 1)], [b'', f(4, 9)]),
+    (".mode <> 'IDLE'", [f(4, 1), f(4, 9)], [b'']),
     ('.b = 1', [f(9, 1)], [f(8, 99) + f(9, 1)]),
     ('.c.count IS NULL', [f(8, 1)], [f(19, b'') + f(8, 1)]),
     ('.sub.count > 4', [f(11, f(2, 5))], [f(11, f(2, 5)) + f(11, b'')]),
@@ -261,6 +263,15 @@ def test_a_deletion_reads_as_zeros_but_stays_a_deletion():
     assert (got(value), got(low), got(sent)) == ([b'5', b'0'], [b''], [])
     site.publish(b'')
     assert [(m.payload, m.retain) for m in received(mirror)] == [(b'5', True), (b'', True), (b'0', False)]
+
+
+def test_only_a_deletion_passes_a_get_whose_field_is_missing():
+    site = Site()
+    client = site.connect('t/1?get:.level')
+    site.publish(b'')
+    assert got(client) == []
+    site.publish(b'', retain=True)
+    assert got(client) == [b'']
 
 
 def test_a_deletion_retires_its_topic():
