@@ -4,6 +4,7 @@
  * clock takes a fixed time here. */
 #include "tests/plugin/delivery_world.h"
 #include "tests/support/failing_memory.h"
+#include "tests/support/protobuf_text.h"
 #include "tests/support/runner.h"
 
 #include <jansson.h>
@@ -59,6 +60,7 @@ static void start(void) {
     struct mosquitto_opt options[] = {{(char[]){"state_file"}, (char[]){"none"}},
                                       {(char[]){"control"}, (char[]){"true"}},
                                       {(char[]){"config_file"}, config_path}};
+    (void)protobuf(""); /* it keeps one block */
     n_blocks_before = memory.n_living;
     world = (struct world){.now_s = 1000};
     close(mkstemp(strcpy(config_path, "/tmp/test-slices-XXXXXX")));
@@ -211,6 +213,75 @@ static void test_a_stop_frees_an_unfinished_list_of_rules(void) {
     stop_during("listRules");
 }
 
+/* ---- filters are checked against a new schema ---- */
+
+enum { N_FLEET = 20 };
+
+static struct mosquitto *subscribe_to_fleet(int number, const char *field) {
+    char id[16], text[32];
+    snprintf(id, sizeof id, "fleet%d", number);
+    struct mosquitto *client = broker_connect(id, 5, CLEAN_START);
+    for (int i = 0; i < 100; i++) {
+        snprintf(text, sizeof text, "fleet/%d?.%s>%d", i, i == 99 ? field : "battery",
+                 100 * number + i);
+        REQUIRE(broker_subscribe(client, text, 0, 0) == MOSQ_ERR_SUCCESS, "%s", text);
+    }
+    return client;
+}
+
+/* Its message Report has only the field `battery`. */
+static void load_schema(void) {
+    char path[sizeof config_path + 8];
+    snprintf(path, sizeof path, "%s.desc", config_path);
+    const struct sf_text schema =
+        protobuf("1{1:'f.proto' 4{1:'Report' 2{1:'battery' 3:1 4:1 5:5}}}");
+    FILE *file = fopen(path, "w");
+    REQUIRE(file != NULL && fwrite(schema.data, schema.bytes, 1, file) == 1 && fclose(file) == 0,
+            "%s", path);
+    json_t *config = json_pack("{s[{ss, ss, ss, ss}]}", "formats", "topic", "fleet/+", "format",
+                               "protobuf", "schema", path, "message", "Report");
+    CHECK(json_dump_file(config, config_path, 0) == 0, "%s", config_path);
+    json_decref(config);
+    (void)broker_call(MOSQ_EVT_RELOAD, &(struct mosquitto_evt_reload){0});
+    unlink(path);
+}
+
+/* Returns whether the plugin wants the next TICK at once. */
+static bool tick_is_urgent(void) {
+    struct mosquitto_evt_tick tick = {.now_s = world.now_s};
+    (void)broker_call(MOSQ_EVT_TICK, &tick);
+    return tick.next_ms == 1;
+}
+
+/* Only the last of many filters has a mistake. */
+static void check_filters_again(bool do_others_leave) {
+    struct mosquitto *others[N_FLEET];
+    start();
+    for (int i = 0; i < N_FLEET; i++) {
+        others[i] = subscribe_to_fleet(i, "battery");
+    }
+    subscribe_to_fleet(N_FLEET, "batery");
+    load_schema();
+    (void)tick_is_urgent();
+    CHECK(strstr(broker.log, "batery") == NULL, "one TICK has checked all filters");
+    for (int i = 0; do_others_leave && i < N_FLEET; i++) {
+        broker_disconnect(others[i]);
+    }
+    for (int n = 0; tick_is_urgent(); n++) {
+        REQUIRE(n < MAX_TICKS, "the check does not end");
+    }
+    (void)tick_is_urgent(); /* logs the notes */
+    CHECK(strstr(broker.log, "batery") != NULL, "no note: %s", broker.log);
+}
+
+static void test_the_check_of_many_filters_pauses_and_goes_on(void) {
+    check_filters_again(false);
+}
+
+static void test_the_check_goes_on_if_its_session_ends(void) {
+    check_filters_again(true);
+}
+
 /* ---- markers ---- */
 
 static bool is_reader_last;
@@ -269,6 +340,8 @@ int main(int argc, char **argv) {
         TEST(test_a_stop_frees_an_unfinished_list_of_filters),
         TEST(test_a_stop_frees_an_unfinished_list_of_default_filters),
         TEST(test_a_stop_frees_an_unfinished_list_of_rules),
+        TEST(test_the_check_of_many_filters_pauses_and_goes_on),
+        TEST(test_the_check_goes_on_if_its_session_ends),
         TEST(test_repairs_take_at_most_a_tenth_of_the_time),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
