@@ -46,12 +46,13 @@ function showSnippets(subscription) {
     $('entry-user-label').hidden = !$('uses').querySelector('[data-name="Default filter"]');
 }
 
-/** @param {Subscription} subscription */
+/** The field is written only for another group, because the user may be typing. @param {Subscription} subscription */
 function showWorkerName(subscription) {
     const field = input('worker-name');
-    field.placeholder = proposedWorkerName(subscription);
-    const name = typedWorkerNames.get(subscription.topic) ?? field.placeholder;
-    if (field.value != name) field.value = name;
+    const proposed = proposedWorkerName(subscription);
+    if (field.placeholder == proposed) return;
+    field.placeholder = proposed;
+    field.value = typedWorkerNames.get(subscription.topic) ?? proposed;
 }
 
 $('worker-name').oninput = () => {
