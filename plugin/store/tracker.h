@@ -34,8 +34,8 @@
 
 enum {
     MAX_NESTED = 4,
-    LARGE_SECTION = 500,  /* members. In a smaller section, prefetching clients gains too little */
-    PREFETCH_AHEAD = 8,   /* members */
+    LARGE_SECTION = 500, /* members. In a smaller section, prefetching clients gains too little */
+    PREFETCH_AHEAD = 8,  /* members */
 };
 
 /* A message on its way to its subscribers. Its addresses are the broker's: they are compared, never read. */

@@ -28,7 +28,8 @@ int clock_gettime(clockid_t id, struct timespec *now) {
     }
     int64_t ns = clocks->monotonic_ms * 1000000;
     if (clocks->step_us != 0) {
-        ns += steps_ns += clocks->step_us * 1000;
+        steps_ns += clocks->step_us * 1000;
+        ns += steps_ns;
     }
     if (clocks->started_ms != 0) {
         syscall(SYS_clock_gettime, CLOCK_MONOTONIC, now);
