@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { SF_DECIMAL_DIGITS = 19 }; /* so many always fit into 64 bits */
+enum { SF_DECIMAL_DIGITS = 19 }; /* this many always fit into 64 bits */
 
 /* 1e0 to 1e15. They are exact. */
 extern const double sf_powers_of_ten[16];
