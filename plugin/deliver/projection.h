@@ -34,11 +34,11 @@ struct projection {
     const struct sf_filter *filter; /* the filter that `text` was made for; NULL: `text` is not valid */
     enum sf_content found;          /* as sf_write_payload says */
     struct json_text text;
-    struct last_choice { /* the last result of projection_find */
+    struct last_choice { /* the subscription that last decided which get: applies */
         const struct session *session;
         struct text_buffer topic;
         uint64_t changes;
-        struct subscription *applying;
+        struct subscription *chosen;
     } last;
     struct projection_cache cache;
     time_t cleared_at_s;

@@ -7,7 +7,10 @@
 #include "tests/support/runner.h"
 
 #include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { A = 0, A_B = 1 }; /* texts and topics */
 
@@ -223,16 +226,25 @@ static void test_a_subscription_that_is_removed_after_a_kick(void) {
 
 /* ---- get: for a client with so many filters that the plugin remembers which one applies ---- */
 
-static struct mosquitto *connect_with_get(void) {
-    world_load(NULL, NULL);
+static struct mosquitto *connect_with_group(const char *group) {
     struct mosquitto *client = broker_connect("c", 5, CLEAN_START | KEEP_SESSION);
-    REQUIRE(broker_subscribe(client, "$share/g/a?get:.missing", 0, 0) == 0 &&
-                broker_subscribe(client, "#", 0, 0) == 0,
+    REQUIRE(broker_subscribe(client, group, 0, 0) == 0 && broker_subscribe(client, "#", 0, 0) == 0,
             "subscribe");
     for (char text[] = "0?k=1"; text[0] <= '9'; text[0]++) {
         REQUIRE(broker_subscribe(client, text, 0, 0) == 0, "%s", text);
     }
     return client;
+}
+
+static struct mosquitto *connect_with_get(void) {
+    world_load(NULL, NULL);
+    return connect_with_group("$share/g/a?get:.missing");
+}
+
+static void deny_group(struct mosquitto *client) {
+    world.denied = "$share/g/a";
+    broker_kick(client, true);
+    world.denied = NULL;
 }
 
 static int count_copies(int topic) {
@@ -253,10 +265,24 @@ static void test_get_holds_nothing_back_on_the_next_topic(void) {
 static void test_a_denied_get_holds_nothing_back_directly_after_a_kick(void) {
     struct mosquitto *client = connect_with_get();
     CHECK(count_copies(A) == 0, "the message lacks the value");
-    world.denied = "$share/g/a";
-    broker_kick(client, true);
-    world.denied = NULL;
+    deny_group(client);
     CHECK(count_copies(A) == 1, "the copy for # is lost");
+}
+
+static void test_a_default_get_applies_directly_after_a_kick(void) {
+    char path[] = "/tmp/test-plugin-XXXXXX";
+    const int file = mkstemp(path);
+    REQUIRE(file >= 0, "%s", path);
+    dprintf(file, "{\"subscriptions\": "
+                  "[{\"name\": \"a\", \"topic\": \"a\", \"filter\": \"get:.missing\"}]}");
+    close(file);
+    world_load("config_file", path);
+    unlink(path);
+    struct mosquitto *client = connect_with_group("$share/g/a?k=2");
+    REQUIRE(broker_subscribe(client, "a", 0, 0) == 0, "subscribe");
+    CHECK(count_copies(A) == 1, "the client's own filter overrides the default get:");
+    deny_group(client);
+    CHECK(count_copies(A) == 0, "the message lacks the value");
 }
 
 int main(int argc, char **argv) {
@@ -275,6 +301,7 @@ int main(int argc, char **argv) {
         TEST(test_a_subscription_that_is_removed_after_a_kick),
         TEST(test_get_holds_nothing_back_on_the_next_topic),
         TEST(test_a_denied_get_holds_nothing_back_directly_after_a_kick),
+        TEST(test_a_default_get_applies_directly_after_a_kick),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
