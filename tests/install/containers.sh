@@ -44,6 +44,24 @@ test_image_works_for_any_user_without_a_configuration() {
     chroot --userspec 1000:1000 "$files" mosquitto_filter match 'value>25' value=26
 }
 
+# compose.yaml mounts docker/config/ as /mosquitto/config. Unlike the image of tests/machine, this one has the module for musl.
+test_image_reads_protobuf_with_a_schema_beside_the_config_file() {
+    local battery
+    create image
+    cd "$files/mosquitto/config"
+    manual_example 'protobuf-schema' > fleet.proto
+    manual_example 'protobuf-compile' | sh -e
+    manual_example 'protobuf-formats' > settings.json
+    printf '%s\n' 'global_plugin /usr/lib/mosquitto_subscription_filter.so' \
+        'plugin_opt_config_file /mosquitto/config/settings.json' 'listener 1883' 'allow_anonymous true' > mosquitto.conf
+    start_image
+    subscribe -V 5 -c -i fleet -t 'fleet/+/up?get:.&.battery<20' -E
+    for battery in 80 15; do
+        echo "battery: $battery mode: DRIVING" | protoc --encode=fleet.Report fleet.proto | publish -t fleet/van7/up -s
+    done
+    expect "$(subscribe -V 5 -c -i fleet -t other -C 1)" '{"battery":15,"mode":"DRIVING"}'
+}
+
 # With the image, the volume and the lines that docs/install.md prints.
 test_official_image_loads_the_mounted_file() {
     local file target
