@@ -95,6 +95,14 @@ static void test_random_and_damaged_batches_agree_with_the_references(void) {
     CHECK(list_disagreement("\t\xFF{}", 4) == NULL, "damage that looks like UTF-16");
 }
 
+static void test_a_name_that_is_damaged_to_del_agrees_with_the_reference(void) {
+    static const char text[] = "{\"a\":{\"\x7F\":[]}}";
+    bool is_json = false;
+    const char *wrong = json_disagreement(text, sizeof text - 1, &is_json);
+    CHECK(wrong == NULL, "%s", wrong);
+    CHECK(is_json, "a name may contain DEL");
+}
+
 /* ---- the limits of the index ------------------------------------------------------------------------------------ */
 
 static void check_that_all_filters_hold(void) {
@@ -190,6 +198,7 @@ static void test_selectors_work_without_memory_for_an_index(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_random_and_damaged_batches_agree_with_the_references),
+        TEST(test_a_name_that_is_damaged_to_del_agrees_with_the_reference),
         TEST(test_more_elements_than_the_index_holds),
         TEST(test_more_keys_than_the_index_holds),
         TEST(test_long_keys_that_differ_at_their_ends),

@@ -102,8 +102,9 @@ static void take(void *user, uint32_t slot, enum sf_json_type type, struct sf_te
 
 /* ---- what jansson refuses ---------------------------------------------------------------------------------------- */
 
-/* A value that jansson does not know is an object with this name and the text of the value. */
-#define UNKNOWN_VALUE "\x7F"
+/* A value that jansson does not know is an object with this name and the text of the value. The name has
+ * several bytes, so that random damage does not make it. */
+#define UNKNOWN_VALUE "\x7Funknown"
 
 struct copy {
     char *text;
@@ -159,7 +160,8 @@ static struct copy copy_for_jansson(const char *text, size_t bytes) {
     for (size_t at = 0; at < bytes;) {
         size_t n = in_string ? 0 : unknown_value_bytes(text + at, bytes - at);
         if (n > 0) {
-            add(&copy, "{\"" UNKNOWN_VALUE "\":\"", 6);
+            static const char start[] = "{\"" UNKNOWN_VALUE "\":\"";
+            add(&copy, start, sizeof start - 1);
             add(&copy, text + at, n);
             add(&copy, "\"}", 2);
             copy.has_changes = true;
