@@ -44,7 +44,7 @@ test_image_works_for_any_user_without_a_configuration() {
     chroot --userspec 1000:1000 "$files" mosquitto_filter match 'value>25' value=26
 }
 
-# compose.yaml mounts docker/config/ as /mosquitto/config. Unlike the image of tests/machine, this one has the module for musl.
+# compose.yaml mounts docker/config/ as /mosquitto/config. This tries the module for musl, which tests/machine lacks.
 test_image_reads_protobuf_with_a_schema_beside_the_config_file() {
     local battery
     create image

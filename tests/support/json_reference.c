@@ -102,8 +102,8 @@ static void take(void *user, uint32_t slot, enum sf_json_type type, struct sf_te
 
 /* ---- what jansson refuses ---------------------------------------------------------------------------------------- */
 
-/* A value that jansson does not know is an object with this name and the text of the value. The name has
- * several bytes, so that random damage does not make it. */
+/* A value that jansson does not know is an object with this name and the text of the value. The name is
+ * too long for random damage to produce it. */
 #define UNKNOWN_VALUE "\x7Funknown"
 
 struct copy {
