@@ -61,7 +61,7 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
     if (!is_for_sparkplug(topic_filter) || format_topics_type(topics, topic_filter) != NULL) {
         return;
     }
-    if (!format_topics_overlap(topics, topic_filter)) {
+    if (!format_topics_overlap_sparkplug(topics, topic_filter)) {
         note_no_format(topic_filter, filter, write, user);
         return;
     }

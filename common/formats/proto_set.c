@@ -101,7 +101,7 @@ static char *read_bytes(const char *path, size_t *bytes_out, struct fault *fault
     *bytes_out = size_of(fd, fault);
     char *file = *bytes_out == 0 ? NULL : malloc(*bytes_out);
     if (file == NULL) {
-        fault_set(fault, PROTO_NO_MEMORY);
+        fault_set_no_memory(fault);
     } else {
         read_exactly(fd, file, *bytes_out, fault);
     }
@@ -154,7 +154,7 @@ static uint32_t add_part(struct proto_set *set, uint32_t scope, struct sf_text p
     if (set->names.n_living == PROTO_MAX_NAMES) {
         fault_set(fault, "it has more than %d types; compile only the .proto file of the message", PROTO_MAX_NAMES);
     } else if (sf_intern_acquire_in(&set->names, scope, part, &id) != SF_OK) {
-        fault_set(fault, PROTO_NO_MEMORY);
+        fault_set_no_memory(fault);
     }
     return id;
 }
@@ -172,7 +172,7 @@ static uint32_t declare(struct proto_set *set, uint32_t scope, struct proto_decl
     } else if ((name->owner = sf_arena_alloc(&set->declarations, sizeof declared)) != NULL) {
         memcpy(name->owner, &declared, sizeof declared);
     } else {
-        fault_set(fault, PROTO_NO_MEMORY);
+        fault_set_no_memory(fault);
     }
     return declared.id;
 }
@@ -235,7 +235,7 @@ struct proto_set *proto_set_open(const char *path, struct fault *fault) {
     struct proto_set *set = calloc(1, sizeof *set);
     fault->is_set = false;
     if (set == NULL || (set->path = strdup(path)) == NULL) {
-        fault_set(fault, PROTO_NO_MEMORY);
+        fault_set_no_memory(fault);
         free(set);
         return NULL;
     }
@@ -312,7 +312,7 @@ void proto_set_refuse_message(const struct proto_set *set, const char *name, str
 }
 
 void proto_set_advise(const char *path, struct fault *fault) {
-    if (strcmp(fault->reason, PROTO_NO_MEMORY) == 0) {
+    if (fault->kind == FAULT_NO_MEMORY) {
         return;
     }
     const char *slash = strrchr(path, '/');

@@ -11,8 +11,7 @@
 
 enum { PROTO_MAX_FILE_MB = 128, PROTO_MAX_NAMES = 500000 };
 
-#define PROTO_DAMAGED   "it is damaged, or not a descriptor set"
-#define PROTO_NO_MEMORY "out of memory"
+#define PROTO_DAMAGED "it is damaged, or not a descriptor set"
 
 /* The features that change how a message is read. Only a file or a field can set them. */
 struct proto_features {
