@@ -44,31 +44,33 @@ static void on_signal(int signal_number) {
 
 /* ---- the filter ---- */
 
-/* Compile the expression of the subscription string `text`. Afterwards `text` is the topic filter, decoded, for a
- * broker without the plugin. */
-static bool compile(struct consumer *consumer, char *text) {
+/* Compile the expression of the subscription string `sent`. `topic` needs as many bytes as that. It gets the topic
+ * filter, for a broker without the plugin. */
+static bool compile(struct consumer *consumer, const char *sent, char *topic) {
     struct sf_subscription split;
     struct sf_error error;
-    size_t bytes = strlen(text);
-    enum sf_status status = sf_subscription_reorder(text, bytes, &bytes, &error);
-    sf_subscription_split(text, bytes, &split);
-    if (!split.has_expression) {
+    enum sf_status status = sf_subscription_read(sent, strlen(sent), topic, &split, &error);
+    if (status == SF_OK && !split.has_expression) {
         fputs("consumer: the subscription has no expression\n", stderr);
         return false;
     }
     if (status == SF_OK) {
-        status = sf_compile(consumer->schema, NULL, text + split.expression_offset,
+        status = sf_compile(consumer->schema, NULL, topic + split.expression_offset,
                             split.expression_bytes, &consumer->filter, &error);
-    }
-    if (status == SF_OK) {
-        status = sf_topic_decode(text, split.topic_bytes, &bytes, &error);
     }
     if (status != SF_OK) {
         fprintf(stderr, "consumer: %s: %s\n", sf_status_name(status), error.text);
         return false;
     }
-    text[bytes] = '\0';
     return true;
+}
+
+/* Messages for ?<expression>/<topic filter> arrive with that prefix. Filters read the topic without it. */
+static const char *published_topic(const struct consumer *consumer, const char *received) {
+    const char *sent = consumer->subscription;
+    size_t offset = 0;
+    size_t bytes = sf_subscription_prefix(sent, strlen(sent), &offset);
+    return strncmp(received, sent + offset, bytes) == 0 ? received + bytes : received;
 }
 
 /* ---- binding a message ---- */
@@ -132,12 +134,13 @@ static void bind_correlation_data(struct sf_message *message, const mosquitto_pr
 }
 
 /* QoS and the retain flag are those of the delivery. A client does not know how the message was published. */
-static bool bind(struct sf_message *message, const struct mosquitto_message *received,
-                 const mosquitto_property *properties, struct texts *texts) {
+static bool bind(struct sf_message *message, const char *topic,
+                 const struct mosquitto_message *received, const mosquitto_property *properties,
+                 struct texts *texts) {
     if (sf_message_reset(message) != SF_OK || !bind_user_properties(message, properties, texts)) {
         return false;
     }
-    sf_message_set_topic(message, received->topic, strlen(received->topic));
+    sf_message_set_topic(message, topic, strlen(topic));
     sf_message_set_qos(message, received->qos);
     sf_message_set_retain(message, received->retain);
     sf_message_set_payload_bytes(message, (uint64_t)received->payloadlen);
@@ -189,13 +192,14 @@ static void on_message(struct mosquitto *client, void *user,
     struct consumer *consumer = user;
     struct texts texts = {.n = 0};
     (void)client;
-    if (bind(consumer->message, received, properties, &texts)) {
+    const char *topic = published_topic(consumer, received->topic);
+    if (bind(consumer->message, topic, received, properties, &texts)) {
         bool match = sf_eval(consumer->filter, consumer->message) == SF_TRUE;
-        printf("%s %s %.*s\n", match ? "match" : "nomatch", received->topic, received->payloadlen,
+        printf("%s %s %.*s\n", match ? "match" : "nomatch", topic, received->payloadlen,
                received->payloadlen > 0 ? (const char *)received->payload : "");
         fflush(stdout);
     } else {
-        fail(consumer, received->topic, "out of memory");
+        fail(consumer, topic, "out of memory");
     }
     free_texts(&texts);
 }
@@ -245,8 +249,8 @@ int main(int argc, char **argv) {
     sigaction(SIGTERM, &action, NULL);
 
     struct consumer consumer = {.schema = sf_schema_new()};
-    char *topic = strdup(arguments[2]);
-    bool ok = consumer.schema && topic && compile(&consumer, topic);
+    char *topic = malloc(strlen(arguments[2]) + 1);
+    bool ok = consumer.schema && topic && compile(&consumer, arguments[2], topic);
     consumer.message = ok ? sf_message_new(consumer.schema) : NULL;
     if (consumer.message) {
         consumer.subscription = plain ? topic : arguments[2];
