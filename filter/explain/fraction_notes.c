@@ -66,14 +66,25 @@ static void add_floor(struct sf_advice *advice, struct sf_node *name) {
     sf_canonical_write_field(&call, &name->field);
     sf_buffer_add_char(&call, ')');
     advice->why.failed |= call.failed;
-    name->field = (struct sf_field){SF_SOURCE_FUNCTION, sf_buffer_text(&call),
-                                    .argument = &sf_advice_copy(advice, name)->field};
+    const struct sf_field *argument = name->field.source == SF_SOURCE_FUNCTION
+                                          ? name->field.argument
+                                          : &sf_advice_copy(advice, name)->field;
+    name->field =
+        (struct sf_field){SF_SOURCE_FUNCTION, sf_buffer_text(&call), .argument = argument};
 }
 
-/* Make an operand an integer. FLOOR takes only a name, so x / n becomes (x - x MOD n) / n. False: there is no way. */
+static bool fits_into_floor(const struct sf_node *name) {
+    if (name->field.source == SF_SOURCE_FUNCTION) {
+        return sf_text_starts_with(name->field.name, "EPOCH(") ||
+               sf_text_starts_with(name->field.name, "AGE(");
+    }
+    return sf_node_kind(name) == SF_KIND_NAME && !sf_node_has_elements(name);
+}
+
+/* Make an operand an integer. FLOOR takes no arithmetic, so x / n becomes (x - x MOD n) / n. False: there is no way. */
 static bool round_down(struct sf_advice *advice, struct sf_node *node, unsigned n_divisions) {
     if (node->type == SF_NODE_FIELD) {
-        if (sf_node_kind(node) == SF_KIND_NAME && !sf_node_has_elements(node)) {
+        if (fits_into_floor(node)) {
             add_floor(advice, node);
         }
         return sf_text_starts_with(node->field.name, "FLOOR(");

@@ -113,6 +113,7 @@ def test_forms_of_times():
         'Frigate': site.ago,
         'ThingSpeak': lambda age: site.iso(age)[:19].replace('T', ' ') + ' UTC',
         'Ruby': lambda age: site.iso(age, 1)[:19].replace('T', ' ') + ' +0100',
+        'Go': lambda age: site.iso(age, 2)[:23].replace('T', ' ') + ' +0200 CEST',
         'Java': lambda age: site.iso(age, 1) + '[Europe/Berlin]',
         **{unit: lambda age, unit=unit: int(site.ago(age) * unit) for unit in (1, 10**3, 10**6, 10**9)},
     }
@@ -120,6 +121,18 @@ def test_forms_of_times():
     site.publish(*(site.report([name, age], t=form(age)) for name, form in forms.items() for age in (299, 301)))
     assert names(fresh) == [[name, 299] for name in forms]
     assert names(old) == [[name, 301] for name in forms]
+
+
+def test_a_rounded_age_is_an_age():
+    site = Site()
+    site.publish(site.report('old', 99), retain=True)
+    client = site.connect('a', 't?sql:FLOOR(AGE(.t)) < 60')
+    report = site.report('new', 59.5)
+    site.publish(report)
+    site.wait(1)
+    site.publish(report, site.report('local', t=site.iso(0)[:19]))
+    assert names(client) == ['new']
+    assert '.t has no time zone' in site.broker.log()
 
 
 def test_a_user_property():

@@ -61,6 +61,12 @@ OPERANDS = [
     ('sql:.t / 3600 MOD 24 = 12', 'fraction', having('t', NOON + 1, NOON + 3599.5), having('t', NOON - 0.5) * 25),
     ('sql:(.t %2B 7200) / 60 / 60 MOD 24 = 14', 'fraction', having('t', NOON + 1.5), having('t', NOON + 3600)),
     ('sql:FLOOR(.t) / 3600 MOD 24 = 12', 'fraction', having('t', NOON + 1.5), having('t', NOON - 1)),
+    (
+        'sql:EPOCH(.t) / 3600 MOD 24 = 8',
+        'fraction',
+        having('t', '2026-01-01T08:00:00.250Z'),
+        having('t', '2026-01-01T07:59:59.9Z'),
+    ),
     ('sql:n MOD 2 = 0', 'fraction', [('even', {'n': '4.5'})], [('odd', {'n': '3.5'})]),
 ]
 
@@ -85,9 +91,8 @@ def test_no_proposal_without_a_sure_meaning(play):
 
 
 def test_fractions_that_floor_cannot_take(play):
-    message = {'d': [{'v': 1}, {'v': 1.5}], 'at': '2026-01-01T00:00:00.5Z'}
-    for mistake in 'sql:ANY(.d[*].v MOD 2 = 0)', 'sql:EPOCH(.at) MOD 60 = 0':
-        assert play(mistake, [message] * 25)[1] == ['MOD needs integers, and has got a fraction'], mistake
+    notes = play('sql:ANY(.d[*].v MOD 2 = 0)', having('d', having('v', 1, 1.5)) * 25)[1]
+    assert notes == ['MOD needs integers, and has got a fraction']
 
 
 def test_a_list_after_null(play):

@@ -21,6 +21,7 @@ ISO = re.compile(
     r'(?(clock)((?P<zone>Z| UTC| ?[+-]\d\d(:?[0-5]\d)?)(\[[\w/+:-]{1,62}\])?)?)',
     re.IGNORECASE,
 )
+GO = re.compile(r'(.*:[\d.]+ [+-]\d{4}) ([A-Za-z]{3,5}|[+-]\d\d(\d\d)?)( m=[+-]\d+\.\d+)?')
 
 library = ctypes.CDLL(os.environ['TEST_LIBRARY'])
 library.sf_schema_new.restype = library.sf_message_new.restype = c_void_p
@@ -53,6 +54,8 @@ def verdict(condition, value, now_ms=0):
 def read_time(text):
     """Its form, and the microseconds since 1970."""
     text = text.strip()
+    if match := GO.fullmatch(text):
+        text = match[1]
     if match := ISO.fullmatch(text):
         text = (match['local'] + (match['zone'] or '').strip()).upper().replace('UTC', 'Z')
         is_leap_second = text[16:19] == ':60'
@@ -86,7 +89,9 @@ def draw_time(rng):
         text += pick(['', f':{between(0, 61):02}', f':{between(0, 59):02}.{digits(between(1, 12))}'])
         hours = f'{pick(["+", "-", " +", " -"])}{between(0, 24):02}'
         text += pick(['', 'Z', 'z', ' UTC', ' utc', hours, hours + '30', f'{hours}:{between(0, 60):02}'])
-        text += pick([''] * 6 + ['[UTC]', '[America/Port_of_Spain]', '[GMT+01:00]', f'[{"a" * between(61, 64)}]'])
+        java = ['[UTC]', '[America/Port_of_Spain]', '[GMT+01:00]', f'[{"a" * between(61, 64)}]']
+        go = [' UTC', ' ChST', ' -03', ' +0530 m=+12.000000345', ' ' + 'A' * between(2, 6)]
+        text += pick([''] * 6 + java + (go * 4 if re.search(r' [+-]\d{4}$', text) else go[:1]))
     while rng.random() < 0.25:
         at = between(0, len(text))
         text = text[:at] + pick(['', pick('0123456789-+:.TZ ,x[]')]) + text[at + pick([0, 1, 1, 99]) :]
@@ -108,6 +113,8 @@ def test_age_and_epoch():
         assert verdict(f'EPOCH(.t) {near(us, form)}', text) == (UNKNOWN if form == 'none' else TRUE), text
         expected = UNKNOWN if form in ('none', 'local') else TRUE
         assert verdict(f'AGE(.t) {near(now_ms * 1000 - us, form)}', text, now_ms) == expected, text
+        assert verdict(f'FLOOR(EPOCH(.t)) = {us // 10**6}', text) == (UNKNOWN if form == 'none' else TRUE), text
+        assert verdict(f'floor(age(.t)) = {(now_ms * 1000 - us) // 10**6}', text, now_ms) == expected, text
     assert len(forms) == 4, forms
 
 
@@ -119,6 +126,11 @@ def test_a_clear_zone_is_read():
         '2026-01-03T09:00+01:00[Europe/Berlin]',
         '2026-01-03T08:00Z[Europe/London]',
         '2026-01-03T09:00+01:00[Asia/Tokyo]',
+        '2026-01-03 08:00:00 +0000 UTC',
+        '2026-01-03 10:00:00 +0200 UTC',
+        '2026-01-03 05:00:00 -0300 -03',
+        '2026-01-03 09:00:00 +0100 +0100',
+        '2026-01-03 09:00:00 +0100 CET m=+0.000012345',
     ):
         assert verdict('AGE(.t) = 5 AND EPOCH(.t) = 1767427200', text, 1767427205000) == TRUE, text
         assert verdict(f".t BETWEEN '{text}' AND '{text}'", 1767427200) == TRUE, text
@@ -126,6 +138,8 @@ def test_a_clear_zone_is_read():
 
 def test_no_zone_is_guessed():
     for zone in ' CET', ' UTC+1', ' UTC +0100', ' 0100', ' -2', '[Europe/Berlin]', '+01:00[]', 'Z[UTC', 'Z[U\0]':
+        assert verdict('EPOCH(.t) > 0', '2026-01-03 08:00:00' + zone) == UNKNOWN, zone
+    for zone in ' +0100 PM', ' +0100 CET x', ' +0100 m=+1.5', 'Z CET', ' UTC CET', '+01:00 CET':
         assert verdict('EPOCH(.t) > 0', '2026-01-03 08:00:00' + zone) == UNKNOWN, zone
     assert verdict('EPOCH(.t) > 0', '2026-01-03 -02') == UNKNOWN
 
@@ -149,6 +163,18 @@ def test_floor():
     for _ in range(ROUNDS):
         number = rng.choice([float, int])(round(rng.uniform(-1, 1) * 2 ** rng.randrange(63), rng.randrange(4)))
         assert verdict(f'FLOOR(.t) = {math.floor(number)}', rng.choice([number, str(number)])) == TRUE, number
+
+
+def test_the_hour_of_a_time_with_a_fraction():
+    daytime = 'FLOOR(EPOCH(.t)) MOD 86400 BETWEEN 25200 AND 68400'
+    assert [verdict(daytime, f'2026-01-01T{at}Z') for at in ('06:59:59.999', '08:00:00.250')] == [FALSE, TRUE]
+    assert verdict('FLOOR(EPOCH(.t)) = -1', '1969-12-31T23:59:59.5Z') == TRUE
+
+
+def test_floor_takes_no_other_expression():
+    for call in 'FLOOR(LENGTH(.t))', 'FLOOR(FLOOR(.t))', 'AGE(EPOCH(.t))', 'FLOOR(AGE(.t) / 60)', 'FLOOR(AGE(AGE(.t)))':
+        assert verdict(f'{call} = 1', 1) == REFUSED, call
+    assert verdict('FLOOR(age) IS NULL AND FLOOR("AGE(.t)") IS NULL', 1) == TRUE
 
 
 def test_each_payload_reads_the_clock_again():

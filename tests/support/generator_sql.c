@@ -202,7 +202,15 @@ static void put_number_primary(struct generator *g) {
     if (gen_chance(g, 20)) {
         static const char *const functions[] = {"LENGTH", "FLOOR", "EPOCH", "AGE"};
         /* a rule for reading cannot have AGE */
-        put_function(g, functions[gen_pick(g, COUNT(functions) - g->is_rule)]);
+        const char *function = functions[gen_pick(g, COUNT(functions) - g->is_rule)];
+        if (gen_chance(g, strchr("EA", function[0]) != NULL ? 30 : 1)) {
+            put_keyword(g, "FLOOR");
+            put_token(g, "(");
+            put_function(g, function);
+            put_token(g, ")");
+        } else {
+            put_function(g, function);
+        }
     } else {
         put_unsigned(g);
     }

@@ -258,12 +258,21 @@ static struct ref_node *parse_function(struct ref_parser *parser, const struct r
             ref_has_list(node->left)) {
             ref_stop(parser, REF_CODE(SF_E_KIND) | parser->token.faults);
         }
+        const struct ref_token argument = parser->token;
         ref_advance(parser);
+        const bool has_inner = node->op == REF_OP_FLOOR &&
+                               is_token(parser, REF_TOKEN_SYMBOL, "(") &&
+                               (is_word(&argument, "age") || is_word(&argument, "epoch"));
+        if (has_inner) {
+            node->left = parse_function(parser, &argument);
+        }
         if (!is_token(parser, REF_TOKEN_SYMBOL, ")")) {
             ref_stop(parser, REF_CODE(SF_E_KIND) | REF_CODE(SF_E_UNCLOSED) | parser->token.faults);
         }
         ref_advance(parser);
-        count_search(parser);
+        if (!has_inner) { /* the two are one search */
+            count_search(parser);
+        }
         return node;
     }
     return NULL;

@@ -32,6 +32,7 @@ enum {
 };
 
 static regex_t pattern;
+static regex_t go_pattern; /* its first group is the time without Go's additions */
 
 static void compile_pattern(void) {
     if (regcomp(&pattern,
@@ -39,6 +40,10 @@ static void compile_pattern(void) {
                 "([Tt ]([01][0-9]|2[0-3]):([0-5][0-9])(:([0-5][0-9]|60)([.][0-9]+)?)?"
                 "(([Zz]| [Uu][Tt][Cc]| ?([+-])([01][0-9]|2[0-3])(:?([0-5][0-9]))?)"
                 "([[][A-Za-z0-9/_+:-]{1,62}])?)?)?$",
+                REG_EXTENDED) != 0 ||
+        regcomp(&go_pattern,
+                "^(.*:[0-9.]+ [+-][0-9]{4}) ([A-Za-z]{3,5}|[+-][0-9]{2}|[+-][0-9]{4})"
+                "( m=[+-][0-9]+[.][0-9]+)?$",
                 REG_EXTENDED) != 0) {
         abort();
     }
@@ -50,7 +55,11 @@ static bool find_groups(struct ref_text text, regmatch_t groups[N_GROUPS]) {
     if (copy == NULL || pthread_once(&once, compile_pattern) != 0) {
         abort();
     }
-    bool found = strlen(copy) == text.bytes && regexec(&pattern, copy, N_GROUPS, groups, 0) == 0;
+    const bool has_no_nul = strlen(copy) == text.bytes;
+    if (regexec(&go_pattern, copy, 2, groups, 0) == 0) {
+        copy[groups[1].rm_eo] = '\0';
+    }
+    bool found = has_no_nul && regexec(&pattern, copy, N_GROUPS, groups, 0) == 0;
     free(copy);
     return found;
 }
