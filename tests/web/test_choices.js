@@ -145,7 +145,7 @@ const [LEAK, POWER, T, H, BARE] = [
 const NEW_LEAK = 'New alarm: #?becomes&.water_leak=true';
 
 function checkSameElement() {
-    publish('cam', '{"id":1,"d":[{"label":"person","conf":0.9,"x y":1}],"zones":["porch"]}');
+    publish('cam', '{"id":1,"hour":8,"door":"07","d":[{"label":"person","conf":0.9,"x y":1}],"zones":["porch"]}');
     const [LABEL, CONF] = ['cam .d[0].label', 'cam .d[0].conf'];
     const sure = {isAny: true, relation: '>', value: '0.8'};
     const both = "ANY(.d[*].label = 'person' AND .d[*].conf > 0.8)";
@@ -154,6 +154,11 @@ function checkSameElement() {
     // prettier-ignore
     checkExamples([
         ['cam?.d[*].label=person', CONF, 'condition', sure, question],
+        ['cam?.d[*].label=person', CONF, 'condition', {relation: '>', value: '0.8'}, question],
+        // A leading zero makes no string of a number, and no number of a string.
+        ['cam?.hour=08&.door=07&.d[*].label=person', CONF, 'condition', sure, [
+            `In the same element: cam?sql:.hour = 08 AND .door = '07' AND ${both}`,
+            `In any elements: cam?.hour=08&.door=07&${apart}`]],
         ['cam?.d[*].label=person&.d[0].conf>0.8', CONF, 'condition', {isAny: true}, question],
         ['cam?becomes&.d[*].label=person', CONF, 'once', sure, ['New alarm: cam?becomes&.d[*].conf>0.8',
             `Both at once, in the same element: cam?becomes&sql:${both}`, `Both at once, in any elements: cam?becomes&${apart}`]],
@@ -164,7 +169,7 @@ function checkSameElement() {
         [`cam?sql:${both}`, CONF, 'condition', {value: '0.5'}, `cam?sql:${both.replace('0.8', '0.5')}`],
         [`cam?${apart}`, CONF, 'condition', {value: '0.5'}, `cam?${apart.replace('0.8', '0.5')}`],
         ['cam?.zones[*]=porch', CONF, 'condition', sure, 'cam?.zones[*]=porch&.d[*].conf>0.8'],
-        ['cam?.d[*].label=person', CONF, 'condition', {}, 'cam?.d[*].label=person&.d[0].conf<0.9'],
+        ['cam?.d[*].label=person', CONF, 'condition', {isAny: false}, 'cam?.d[*].label=person&.d[0].conf<0.9'],
         [`cam?sql:${both}`, CONF, 'condition', {isAny: false}, `cam?sql:${both} AND .d[0].conf > 0.8`],
         // No element has two labels.
         [`cam?sql:${both}`, LABEL, 'condition', {value: 'car'}, [`Replace it: cam?sql:${both.replace('person', 'car')}`,
@@ -201,6 +206,9 @@ function checkClausesInSql() {
         '.v=5',
         '.v==008',
         '.v=0.7e+1',
+        '.v=07',
+        '.v=+7.',
+        '.v=.7e001',
         '.v>=5',
         '.v=true',
         ".v!=it's",

@@ -605,12 +605,19 @@ def test_conditions_on_the_same_element() -> None:
     user.choose('condition')
     says('#delivered', '2 would')
     user.row('#payload', 'conf')
-    user.click('[name=element][value=any]')
     user.click('[name=relation][value=">"]')
     user.type('#threshold', '0.8')
     user.choose('condition', answer='add-same')
     says('#delivered', '1 would')
     says('#parts', "in the same element, .d[*].label is 'person' and .d[*].conf is above 0.8")
+
+
+def test_new_filter_uncovers_the_values() -> None:
+    open_house()
+    browser.click('#uses-details summary')
+    browser.find('#uses-details[open]')
+    Mouse().new_filter()
+    assert not browser.run('return document.querySelector("#uses-details").open')
 
 
 def test_enter_builds_only_what_is_previewed() -> None:

@@ -10,6 +10,29 @@
 const jsonConstantInSql = (text) =>
     /^(true|false|-?(0|[1-9]\d{0,14})(\.\d+)?([eE][+-]?\d\d?)?)$/.test(text) ? text.toUpperCase() : inSql(text);
 
+/**
+ * Whether a topic's last message has exactly this value in a field.
+ * @param {string} key of a key-value clause
+ * @param {string} text
+ */
+const hasSeenValue = (key, text) =>
+    [...seen.latest.values()]
+        .filter((message) => textIn(message).includes(text))
+        .flatMap(fieldsOf)
+        .some((field) => field.value == text && [field, inAnyElement(field) ?? field].some((f) => isNameOf(key, f)));
+
+/**
+ * The constant that a JSON field is compared with. `.hour=08` holds for the number 8 and for the string "08", but SQL
+ * needs one type. It is a number, unless the messages show that it is a string.
+ * @param {string} key of a key-value clause
+ * @param {string} text without escapes
+ */
+function comparedInSql(key, text) {
+    const isNumber = /^[-+]?(\d{1,15}(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i.test(text) && isFinite(Number(text));
+    const constant = jsonConstantInSql(text);
+    return isNumber && constant.startsWith("'") && !hasSeenValue(key, text) ? text.replace(/^\+/, '') : constant;
+}
+
 /** @param {string} key of a key-value clause */
 const isPathKey = (key) => /^(\$payload|\$)?[.[]/.test(key);
 
@@ -26,7 +49,7 @@ function keyInSql(key) {
 function clauseInSql(clause) {
     const {name = '', relation = '', value = ''} = comparisonIn(clause, '') ?? {};
     const text = unescapeKv(value);
-    let constant = isPathKey(name) ? jsonConstantInSql(text) : inSql(text);
+    let constant = isPathKey(name) ? comparedInSql(name, text) : inSql(text);
     if (isThreshold(relation) || /^\$(qos|payload_bytes|retain)$/.test(name)) constant = text;
     const comparison = `${keyInSql(name)} ${relation.replace('!=', '<>')} ${constant}`;
     return relation && !/\p{C}|%2[3b5]/iu.test(comparison) ? comparison : '';
@@ -35,7 +58,7 @@ function clauseInSql(clause) {
 /** `.v!=5` holds for a word, but `.v <> 5` of SQL does not. @param {string} clause */
 function isNarrowerInSql(clause) {
     const {name = '', relation, value = ''} = comparisonIn(clause, '') ?? {};
-    return relation == '!=' && isPathKey(name) && !jsonConstantInSql(unescapeKv(value)).startsWith("'");
+    return relation == '!=' && isPathKey(name) && !comparedInSql(name, unescapeKv(value)).startsWith("'");
 }
 
 /** What changes for the user if a filter becomes SQL; '' if nothing does. @param {Parts} parts */
