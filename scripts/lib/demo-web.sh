@@ -9,9 +9,11 @@ web_configuration() {
     local manual=${DEMO_BUILD:-$root/build}/web/manual.html
     cp -rL "$root/web" "$work/"
     [ ! -e "$manual" ] || cp "$manual" "$work/web/"
+    printf '%b' "$(fleet_schema)" > "$work/fleet.desc"
     cat > "$work/settings.json" <<'JSON'
 {"rules": [{"name": "plausible", "topic": "home/+/climate", "write": ".temperature BETWEEN -40 AND 60"}],
- "formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}],
+ "formats": [{"topic": "spBv1.0/#", "format": "sparkplug"},
+             {"topic": "fleet/+/up", "format": "protobuf", "schema": "fleet.desc", "message": "fleet.Report"}],
  "subscriptions": [{"name": "panel", "for": "$clientid = 'panel'", "topic": "home/#", "filter": "every:10s&get:.temperature"}]}
 JSON
     cat <<CONF
@@ -40,6 +42,7 @@ web_subscriptions=(
     'accounting | orders/created?tag:paid||refunded'
     'database | home/+/climate?every:1m&changed:.temperature'
     'oil-alarm | spBv1.0/%23?becomes&get:.metrics.Temp&.metrics.Temp>80'
+    'dispatcher | fleet/+/up?.battery<20&.mode=DRIVING'
     'panel | home/+/climate'
     'night-light | stat/+/POWER?$payload=ON'
     'door-alarm | zigbee2mqtt/door?becomes&.contact=false'
@@ -94,6 +97,70 @@ varint() {
     printf '\\x%02x' "$n"
 }
 
+# Print field $1 of a Protobuf message with the number $2, as escapes.
+number_field() {
+    varint $(($1 << 3))
+    varint "$2"
+}
+
+# The same for a field that holds a message. $2 is its fields, as escapes.
+message_field() {
+    varint $(($1 << 3 | 2))
+    varint $((${#2} / 4))
+    printf %s "$2"
+}
+
+# The same for a field with the ASCII text $2.
+text_field() {
+    local i escapes=
+    for ((i = 0; i < ${#2}; i++)); do
+        printf -v escapes '%s\\x%02x' "$escapes" "'${2:i:1}"
+    done
+    message_field "$1" "$escapes"
+}
+
+# Print the schema of docs/protobuf.md as escapes, so that the demo needs no protoc. It is a FileDescriptorSet, and
+# google/protobuf/descriptor.proto defines the numbers.
+fleet_schema() {
+    local int32=5 enum=14 mode report file
+    mode=$(
+        text_field 1 Mode
+        message_field 2 "$(text_field 1 PARKED)$(number_field 2 0)"
+        message_field 2 "$(text_field 1 DRIVING)$(number_field 2 1)"
+    )
+    report=$(
+        text_field 1 Report
+        message_field 2 "$(schema_field battery 1 $int32)"
+        message_field 2 "$(schema_field mode 2 $enum)$(text_field 6 .fleet.Mode)"
+    )
+    file=$(
+        text_field 1 fleet.proto
+        text_field 2 fleet
+        message_field 4 "$report"
+        message_field 5 "$mode"
+        text_field 12 proto3
+    )
+    message_field 1 "$file"
+}
+
+# Print the description of a field that is not repeated, with the name $1, the number $2 and the type $3.
+schema_field() {
+    text_field 1 "$1"
+    number_field 3 "$2"
+    number_field 4 1
+    number_field 5 "$3"
+}
+
+# A van that reports in Protobuf. Its battery runs down, and it parks for 4 of every 12 reports.
+protobuf_device() {
+    local i
+    for ((i = 0; ; i++)); do
+        printf '%b' "$(number_field 1 $((40 - i % 36)))$(number_field 2 $((i % 12 < 8)))" |
+            "$bin/mosquitto_pub" -h 127.0.0.1 -p "$port" -q 1 -s -t fleet/van7/up 2> /dev/null || return 0
+        sleep 1
+    done
+}
+
 # Publish a Sparkplug B message with topic $1, seq $2 and the metrics $3.
 sparkplug_publish() {
     printf '\x08%b%b\x18%b' "$(varint "${EPOCHSECONDS}000")" "$3" "$(varint "$2")" |
@@ -116,6 +183,7 @@ sparkplug_device() {
 
 show_page() {
     local row order='{"amount":%d,"items":%d}'
+    local detections='{"objects":[{"label":"person","score":0.%d},{"label":"car","score":0.%d}]}'
     for row in "${web_subscriptions[@]}"; do
         "$bin/mosquitto_sub" -V 5 -h 127.0.0.1 -p "$port" -i "${row%% | *}" -t "${row#* | }" > /dev/null 2>&1 &
         pids+=($!)
@@ -132,11 +200,15 @@ show_page() {
     pids+=($!)
     web_publish orders/created region=Oslo TAGS=open < <(web_payloads "$order" 300 9) &
     pids+=($!)
+    web_publish camera/porch < <(web_payloads "$detections" 10 10) &
+    pids+=($!)
     web_publish stat/lamp/POWER < <(web_states ON OFF) &
     pids+=($!)
     web_publish zigbee2mqtt/door < <(web_states '{"contact":true}' '{"contact":false}') &
     pids+=($!)
     web_oddities 2> /dev/null &
+    pids+=($!)
+    protobuf_device &
     pids+=($!)
     sparkplug_device &
     pids+=($!)
@@ -146,7 +218,11 @@ Open this address in your browser:
 
     http://localhost:$((port + 2))/#topic=home/%2B/climate&filter=.temperature%3E22
 
-The topic # shows all messages. For a Sparkplug B device, try the topic spBv1.0/# with the filter .metrics.Temp>80.
+The topic # shows all messages. You can also try these topics and filters:
+
+    Protobuf             fleet/+/up      .battery<20&.mode=DRIVING
+    Sparkplug B          spBv1.0/#       .metrics.Temp>80
+    a list of objects    camera/porch    sql:ANY(.objects[*].label = 'person' AND .objects[*].score > 0.6)
 
 If your browser is on another computer, run this there first:
 
