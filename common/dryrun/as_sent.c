@@ -31,18 +31,14 @@ static const char *fault_of_character(uint32_t code) {
 }
 
 /* Whether the wildcard at text[i] can be escaped: in an expression, and in the level before its '?'. An expression
- * in a share name ends at the next slash. */
+ * before the topic filter ends at the next slash. */
 static bool can_be_escaped(const char *text, size_t bytes, size_t i) {
-    static const char share[] = "$share/";
     const char *mark = memchr(text, '?', bytes);
     if (mark == NULL) {
         return false;
     }
     size_t n_marked = (size_t)(mark - text);
-    size_t n_share = sizeof share - 1;
-    bool is_in_share_name = n_marked >= n_share && memcmp(text, share, n_share) == 0 &&
-                            memchr(text + n_share, '/', n_marked - n_share) == NULL;
-    if (is_in_share_name) {
+    if (sf_subscription_has_filter_first((struct sf_text){text, bytes})) {
         return i > n_marked && memchr(mark, '/', i - n_marked) == NULL;
     }
     return i > n_marked || (i + 1 == n_marked && (i == 0 || text[i - 1] == '/'));

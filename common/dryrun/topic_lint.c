@@ -6,20 +6,23 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
-/* The topic of an entry, without $share/<group>/ and the filter. It is cut out of `text`. NULL: the entry has no filter, or
- * is not valid. */
-static const char *cut_topic(char *text) {
-    size_t bytes = 0;
+/* The topic of an entry, without $share/<group>/ and the filter. It is in `buffer`, which needs as many bytes as the
+ * entry. NULL: the entry is not valid. */
+static const char *read_topic(const char *entry, char *buffer) {
     struct sf_subscription split;
-    if (sf_subscription_reorder(text, strlen(text), &bytes, NULL) != SF_OK) {
+    if (sf_subscription_read(entry, strlen(entry), buffer, &split, NULL) != SF_OK) {
         return NULL;
     }
-    sf_subscription_split(text, bytes, &split);
-    text[split.topic_bytes] = '\0';
-    const char *topic = text + split.share_offset + split.share_bytes;
-    topic += split.share_bytes > 0 && *topic == '/' ? 1 : 0;
-    return split.has_expression ? topic : NULL;
+    return buffer + (split.share_bytes == 0 ? 0 : split.share_offset + split.share_bytes + 1);
+}
+
+/* Whether the topic filter after a prefix ends in %23 or %2B, as it must in the other spelling. */
+static bool has_escaped_wildcard(struct sf_text entry) {
+    const char *last = strrchr(entry.data, '/');
+    return sf_subscription_prefix(entry.data, entry.bytes, NULL) > 0 &&
+           (strcmp(last, "/%23") == 0 || strcasecmp(last, "/%2B") == 0);
 }
 
 /* Some publishers use topics with a slash at an end, so only `all` notes that. */
@@ -47,23 +50,29 @@ static bool is_visible_ascii(const char *text) {
 
 void topic_lint(const char *entry, bool all, sf_write_fn *write, void *user) {
     static const char escaped[] = "a filter begins with a ?, and %3F is an ordinary part of the topic";
+    static const char literal[] = "a topic after the filter has no escapes, so write # for %23, and + for %2B";
+    const struct sf_text sent = {entry, strlen(entry)};
     if (strchr(entry, '?') == NULL) {
         if (strstr(entry, "%3F") != NULL) {
             write(user, escaped, strlen(escaped));
         }
         return;
     }
-    if (sf_subscription_seems_cut((struct sf_text){entry, strlen(entry)})) {
-        write(user, SF_CUT_ADVICE, strlen(SF_CUT_ADVICE));
+    if (sf_subscription_seems_cut(sent)) {
+        const char *advice = sf_subscription_cut_advice(sent);
+        write(user, advice, strlen(advice));
         return;
+    }
+    if (has_escaped_wildcard(sent)) {
+        write(user, literal, strlen(literal));
     }
     if (!all && is_visible_ascii(entry)) {
         return;
     }
-    char *text = strdup(entry);
-    const char *topic = text == NULL ? NULL : cut_topic(text);
+    char *buffer = malloc(sent.bytes + 1);
+    const char *topic = buffer == NULL ? NULL : read_topic(entry, buffer);
     if (topic != NULL) {
         note_topic(topic, all, write, user);
     }
-    free(text);
+    free(buffer);
 }

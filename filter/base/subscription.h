@@ -13,13 +13,14 @@ enum sf_dialect sf_dialect_of(struct sf_text expression, size_t *body_out);
 /* Whether a subscription string has its expression in the share name. */
 bool sf_subscription_has_share_spelling(struct sf_text sent);
 
-/* Whether the expression stands before the topic filter, and the '/' that ends it was probably meant as a part of it. */
+/* Whether its expression stands before the topic filter: in the share name, or as a prefix. */
+bool sf_subscription_has_filter_first(struct sf_text sent);
+
+/* Whether it does, and the '/' that ends the expression was probably meant as a part of it. */
 bool sf_subscription_seems_cut(struct sf_text sent);
 
 /* What to do about that, for the spelling of `sent`. Static, NUL-terminated. */
 const char *sf_subscription_cut_advice(struct sf_text sent);
-
-#define SF_CUT_ADVICE "a / ends a filter in a share name, so write %2F for a / in the filter"
 
 /* Where the first wildcard is that MQTT does not allow: one that is not a whole level, or a # that is not the last one. The length
  * of `topic`: there is none. `has_escapes`: %2B and %23 are wildcards too. */

@@ -165,31 +165,18 @@ static void check_filter_line(struct place *place, char *line) {
 /* SF_OK, and the decoded topic filter in `topic`; or what is wrong, as a host reports it. */
 static enum sf_status take_subscription(const struct place *place, const char *sent,
                                         char topic[MAX_LINE], struct sf_error *error) {
-    char text[MAX_LINE];
-    size_t bytes = strlen(sent);
-    snprintf(text, sizeof text, "%s", sent);
-    enum sf_status status = sf_subscription_reorder(text, bytes, &bytes, error);
+    struct sf_subscription split;
+    enum sf_status status = sf_subscription_read(sent, strlen(sent), topic, &split, error);
     if (status != SF_OK) {
         return status;
     }
-    text[bytes] = '\0';
-    struct sf_subscription split;
-    sf_subscription_split(text, bytes, &split);
-    snprintf(topic, MAX_LINE, "%.*s", (int)split.topic_bytes, text);
-    status = sf_topic_decode(topic, split.topic_bytes, &bytes, error);
-    if (status == SF_OK) {
-        topic[bytes] = '\0';
-        struct example example;
-        if (!open_example(place, text + split.expression_offset, &example)) {
-            *error = example.error;
-            error->offset += split.expression_offset;
-            status = error->code;
-        }
-        close_example(&example);
+    struct example example;
+    if (!open_example(place, topic + split.expression_offset, &example)) {
+        *error = example.error;
+        sf_subscription_locate(sent, strlen(sent), error);
+        status = error->code;
     }
-    if (status != SF_OK) {
-        sf_subscription_restore_spot(sent, strlen(sent), error);
-    }
+    close_example(&example);
     return status;
 }
 

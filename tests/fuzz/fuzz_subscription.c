@@ -187,11 +187,39 @@ static char *reorder(const struct input *input, size_t *bytes_out) {
     return text;
 }
 
+/* sf_subscription_read on buffers of the exact size. Its parts and errors must stay inside them. */
+static void check_reading(const struct input *input) {
+    const struct ref_text sent = input->subscription;
+    char *buffer = malloc(sent.bytes + 1);
+    if (buffer == NULL) {
+        abort();
+    }
+    struct sf_subscription split;
+    struct sf_error error;
+    size_t offset = 0;
+    const size_t prefix_bytes = sf_subscription_prefix(sent.text, sent.bytes, &offset);
+    enum sf_status status = sf_subscription_read(sent.text, sent.bytes, buffer, &split, &error);
+    const char *wrong = NULL;
+    if (status != SF_OK) {
+        wrong = engine_check_error(status, &error, sent.bytes);
+    } else if (buffer[split.topic_bytes] != '\0' ||
+               buffer[split.expression_offset + split.expression_bytes] != '\0') {
+        wrong = "a part of a subscription string has no NUL";
+    } else if (prefix_bytes > 0 && split.topic_bytes != sent.bytes - prefix_bytes) {
+        wrong = "the topic filter after a prefix is not literal";
+    }
+    if (wrong != NULL) {
+        fuzz_fault(wrong, input->data, input->size);
+    }
+    free(buffer);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static struct input input;
     input.data = data;
     input.size = size;
     read_input(&input);
+    check_reading(&input);
     size_t bytes = 0;
     char *text = reorder(&input, &bytes);
     struct sf_subscription split;

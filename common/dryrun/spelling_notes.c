@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/dryrun/spelling_notes.h"
+
+#include "filter/base/subscription.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Where the advice of a note begins: at "write" or "written". The length of the note: it has none. */
+static size_t find_advice(struct sf_text note) {
+    size_t at = 0;
+    while (at < note.bytes && !sf_text_starts_with((struct sf_text){note.data + at, note.bytes - at}, " writ")) {
+        at++;
+    }
+    return at;
+}
+
+static bool is_in_page_name(struct sf_text note, size_t slash) {
+    static const char folder[] = "(docs";
+    const size_t bytes = strlen(folder);
+    return slash >= bytes && memcmp(note.data + slash - bytes, folder, bytes) == 0;
+}
+
+void spelling_notes_write(void *user, const char *text, size_t bytes) {
+    const struct spelling_notes *notes = user;
+    const struct sf_text note = {text, bytes};
+    if (!sf_subscription_has_filter_first((struct sf_text){notes->entry, strlen(notes->entry)})) {
+        notes->write(notes->user, text, bytes);
+        return;
+    }
+    char *escaped = malloc(3 * bytes + 1);
+    if (escaped == NULL) {
+        return;
+    }
+    const size_t advice = find_advice(note);
+    char *end = escaped;
+    for (size_t i = 0; i < bytes; i++) {
+        if (text[i] == '/' && i > advice && !is_in_page_name(note, i)) {
+            end = stpcpy(end, "%2F");
+        } else {
+            *end++ = text[i];
+        }
+    }
+    notes->write(notes->user, escaped, (size_t)(end - escaped));
+    free(escaped);
+}
