@@ -16,11 +16,10 @@ from notes_site import Site, grep, tool
 MISTAKES = {
     '$retain=false',
     '.id=1,2',
-    '.old!=.new',
     '.a[*].x=1&.a[*].y=2',
     'TAGS=PAID&sql:amount > 100',
     "region = 'EU'",
-    "sql:room LIKE '%25'",
+    "sql:a LIKE '%25'",
     'tag:PAID&amount>100',
 }
 WITHOUT_MESSAGES = {'$correlation_data=req-1', 'sql:x'}  # mixed_messages cannot make their values
@@ -38,7 +37,6 @@ OTHER_KINDS = [{'heartbeat': 1}, 'online', {}, '21.5', [{'friendly_name': 'lamp'
 def candidates(line):
     """Code spans, quoted words, and lines of examples."""
     yield from (span.replace('\\|', '|') for span in manual.code_spans(line))
-    yield from re.findall(r'^(.*?) \| .*-> match$', line)
     yield from re.findall(r'^ {4}(\S+\?.*?)(?:  .*)?$', line)
     yield from re.findall(r'"filter": *"([^"]*)"', line)
     if re.search(r'mosquitto_(sub|filter) |^\s*(-t|topic|subscri\w+) ', line) and '`' not in line:

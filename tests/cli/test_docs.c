@@ -1,7 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs the manual's examples that are marked cli-docs, and all in this folder's documents. Blocks between ``` have a
- * simple form:
+ * Runs the manual's examples that are marked cli-docs, and all in this folder's documents.
+ *
+ * In the manual, an example is a row of a table. A column is known by the beginning of its title, and others are ignored:
+ *
+ *   Filter            the expression
+ *   Payload           the payload
+ *   Message, or User Properties
+ *                     code spans. Each is name=value as below, or else the payload
+ *   Delivered?        yes or no, and perhaps a reason. If the reason has the word "unknown", the expression must be unknown.
+ *                     Without this column, the message must match.
+ *
+ * Blocks between ``` have a simple form. The first two are only for this folder's documents:
  *
  *   filter        expression | message -> outcome. A message is name=value, separated by ", ". A name that begins with $ is
  *                 a system attribute, unless it is quoted. A JSON payload may stand first. The outcome is match, nomatch,
@@ -114,6 +124,13 @@ static bool is_outcome(enum sf_truth truth, const char *word) {
     return strcmp(word, truth == SF_UNKNOWN ? "unknown" : "false") == 0 && truth != SF_TRUE;
 }
 
+static const char *truth_name(enum sf_truth truth) {
+    if (truth == SF_UNKNOWN) {
+        return "unknown";
+    }
+    return truth == SF_TRUE ? "true" : "false";
+}
+
 static void check_expression(struct place *place, const char *expression, const char *properties,
                              const char *outcome) {
     struct example example;
@@ -123,11 +140,7 @@ static void check_expression(struct place *place, const char *expression, const 
         bind_properties(place, example.message, pairs);
         enum sf_truth truth = sf_eval(example.filter, example.message);
         CHECK(is_outcome(truth, outcome), "%s:%zu: %s | %s: is %s, not %s", place->name,
-              place->line, expression, properties,
-              truth == SF_TRUE    ? "true"
-              : truth == SF_FALSE ? "false"
-                                  : "unknown",
-              outcome);
+              place->line, expression, properties, truth_name(truth), outcome);
     } else {
         char actual[64];
         snprintf(actual, sizeof actual, "%s at offset %zu", sf_status_name(example.error.code),
@@ -204,10 +217,20 @@ static char *trim(char *text) {
     return text;
 }
 
+/* The bar that ends a cell, or NULL. Each \| before it becomes a bar in the cell's text. */
+static char *end_of_cell(char *cell) {
+    char *bar = strchr(cell, '|');
+    while (bar != NULL && bar > cell && bar[-1] == '\\') {
+        memmove(bar - 1, bar, strlen(bar) + 1);
+        bar = strchr(bar, '|');
+    }
+    return bar;
+}
+
 static size_t take_cells(char *line, char *cells[MAX_CELLS]) {
     size_t n = 0;
     char *cell = line + 1;
-    for (char *bar; n < MAX_CELLS && (bar = strchr(cell, '|')) != NULL; cell = bar + 1) {
+    for (char *bar; n < MAX_CELLS && (bar = end_of_cell(cell)) != NULL; cell = bar + 1) {
         *bar = '\0';
         cells[n++] = trim(cell);
     }
@@ -256,6 +279,96 @@ static void check_table_line(struct place *place, char *line) {
         check_truth_row(place, cells, n_cells);
     } else if (place->table == ERRORS) {
         check_error_row(place, cells, n_cells);
+    }
+}
+
+/* ---- the manual's tables of examples ---- */
+
+struct row {
+    char *cells[MAX_CELLS];
+    size_t n_cells;
+};
+
+/* Cut the first line out of `*text`. Returns whether there was one. */
+static bool take_row(struct place *place, char **text, struct row *row) {
+    char *end = strchr(*text, '\n');
+    if (end == NULL) {
+        return false;
+    }
+    *end = '\0';
+    row->n_cells = take_cells(*text, row->cells);
+    *text = end + 1;
+    place->line++;
+    return true;
+}
+
+/* The row's cell in the column whose title begins with `title`. NULL: the table has no such column. */
+static char *cell_below(const struct row *head, const char *title, const struct row *row) {
+    for (size_t i = 0; i < head->n_cells; i++) {
+        if (strncmp(head->cells[i], title, strlen(title)) == 0) {
+            return row->cells[i];
+        }
+    }
+    return NULL;
+}
+
+/* Bind the code spans of a cell, which may be NULL. Returns their number. */
+static size_t bind_cell(const struct place *place, struct sf_message *message, char *cell,
+                        bool is_payload) {
+    size_t n = 0;
+    for (char *code; cell != NULL && (code = manual_code_span(&cell)) != NULL; n++) {
+        if (is_payload || code[0] == '{' || code[0] == '[' || strchr(code, '=') == NULL) {
+            (void)sf_message_set_payload(message, code, strlen(code));
+        } else {
+            bind_property(place, message, code);
+        }
+    }
+    return n;
+}
+
+/* The outcome that a cell below "Delivered?" states. */
+static const char *outcome_in(const struct place *place, const char *cell) {
+    if (cell == NULL || strncmp(cell, "yes", 3) == 0) {
+        return "match";
+    }
+    REQUIRE(strncmp(cell, "no", 2) == 0, "%s:%zu: neither yes nor no", place->name, place->line);
+    return strstr(cell, "unknown") != NULL ? "unknown" : "nomatch";
+}
+
+static void check_example_row(struct place *place, const struct row *head, const struct row *row) {
+    REQUIRE(row->n_cells == head->n_cells, "%s:%zu: %zu cells", place->name, place->line,
+            row->n_cells);
+    char *cell = cell_below(head, "Filter", row);
+    const char *filter = cell != NULL ? manual_code_span(&cell) : NULL;
+    REQUIRE(filter != NULL, "%s:%zu: no filter", place->name, place->line);
+    const char *outcome = outcome_in(place, cell_below(head, "Delivered?", row));
+    struct example example;
+    if (open_example(place, filter, &example)) {
+        struct sf_message *message = example.message;
+        size_t n_parts = bind_cell(place, message, cell_below(head, "Payload", row), true);
+        n_parts += bind_cell(place, message, cell_below(head, "Message", row), false);
+        n_parts += bind_cell(place, message, cell_below(head, "User Properties", row), false);
+        CHECK(n_parts > 0, "%s:%zu: no message", place->name, place->line);
+        enum sf_truth truth = sf_eval(example.filter, message);
+        CHECK(is_outcome(truth, outcome), "%s:%zu: %s: is %s, not %s", place->name, place->line,
+              filter, truth_name(truth), outcome);
+    } else {
+        CHECK(false, "%s:%zu: %s: %s", place->name, place->line, filter, example.error.text);
+    }
+    close_example(&example);
+    place->n_run++;
+}
+
+static void check_example_table(struct place *place, const struct manual_block *block) {
+    place->name = block->page;
+    place->line = block->line;
+    place->options = (struct sf_options)SF_OPTIONS_INIT;
+    char *text = block->text;
+    struct row head, dashes, row;
+    REQUIRE(text[0] == '|' && take_row(place, &text, &head) && take_row(place, &text, &dashes),
+            "%s:%zu: cannot be run", place->name, place->line);
+    while (take_row(place, &text, &row)) {
+        check_example_row(place, &head, &row);
     }
 }
 
@@ -431,7 +544,11 @@ static void test_the_manual_and_more_commands(void) {
     struct place place = {.options = SF_OPTIONS_INIT};
     open_files();
     for (struct manual_block *block = manual_examples("cli-docs"); block; block = block->next) {
-        take_block(&place, block);
+        if (block->fence != NULL) {
+            take_block(&place, block);
+        } else {
+            check_example_table(&place, block);
+        }
     }
     test_note("%zu examples", place.n_run);
     CHECK(place.n_run >= 41, "only %zu examples", place.n_run);
