@@ -270,8 +270,25 @@ def test_jobs_run_one_after_the_other(site):
     assert site.done.lines == sorted([*jobs, *jobs], key=lambda job: json.loads(job)['id'])
 
 
+def test_jobs_with_qos_0_are_queued_and_run_one_after_the_other(site):
+    jobs = [json.dumps({'id': i, 'amount': 500}) for i in range(40)]
+    queued, live = (b''.join(mqtt.publication('orders', job.encode(), []) for job in half) for half in (jobs[:20], jobs[20:]))
+    Worker(site, STARTS[0]).stop()
+    site.log.await_line('Client w1 ')
+    site.shop.ping(queued)
+    Worker(site, STARTS[0], TWO_STEPS)
+    site.shop.ping(live)
+    site.done.await_line(jobs[-1], times=2)
+    assert site.done.lines == [job + '\n' for job in jobs for _ in range(2)]
+
+
+def test_the_page_names_the_version_of_mqtt_js_that_runs_here():
+    version = json.loads((MODULES / 'mqtt/package.json').read_text())['version']
+    assert f'npm install mqtt@{version}' in manual.code_spans(manual.example('workers-library'))
+
+
 def test_a_job_with_qos_0_gets_no_puback():
-    site = Site('log_type all\n')
+    site = Site('log_type all\nupgrade_outgoing_qos false\n')
     Worker(site, STARTS[0])
     site.shop.ping(mqtt.publication('orders', b'{"amount":500}', []))
     site.done.await_line('500')

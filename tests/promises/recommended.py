@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recommended configuration of broker and client, as docs/alarm-setup.md prints it."""
+"""The recommended configuration of broker and client, as docs/alarms.md prints it."""
 
 import getopt
 import re

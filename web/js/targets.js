@@ -92,7 +92,7 @@ function showReplaced(subscription) {
     if (!earlier) return;
     const link = make(
         'a',
-        {href: 'manual.html#alarms.md#several-alarms-on-one-connection', target: 'manual'},
+        {href: 'manual.html#recipes.md#several-alarms-on-one-connection', target: 'manual'},
         'How to have both',
     );
     show(
