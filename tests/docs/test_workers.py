@@ -272,7 +272,9 @@ def test_jobs_run_one_after_the_other(site):
 
 def test_jobs_with_qos_0_are_queued_and_run_one_after_the_other(site):
     jobs = [json.dumps({'id': i, 'amount': 500}) for i in range(40)]
-    queued, live = (b''.join(mqtt.publication('orders', job.encode(), []) for job in half) for half in (jobs[:20], jobs[20:]))
+    queued, live = (
+        b''.join(mqtt.publication('orders', job.encode(), []) for job in half) for half in (jobs[:20], jobs[20:])
+    )
     Worker(site, STARTS[0]).stop()
     site.log.await_line('Client w1 ')
     site.shop.ping(queued)
