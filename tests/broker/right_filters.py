@@ -22,7 +22,13 @@ MISTAKES = {
     "sql:a LIKE '%25'",
     'tag:PAID&amount>100',
 }
-WITHOUT_MESSAGES = {'$correlation_data=req-1', 'sql:x'}  # mixed_messages cannot make their values
+# mixed_messages cannot make their values.
+WITHOUT_MESSAGES = {
+    '$correlation_data=req-1',
+    '$correlation_data=node2:17',
+    "sql:$correlation_data STARTSWITH 'node1:'",
+    'sql:x',
+}
 FILES = {
     *manual.PAGES,
     *manual.ROOT.glob('examples/*/*.conf'),
