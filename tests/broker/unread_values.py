@@ -50,6 +50,16 @@ def test_the_note_comes_before_a_message_is_lost(expression, n_before):
     assert NO_ZONE in the_note(site)
 
 
+@pytest.mark.parametrize('expression', [FRESH, HOT, f'becomes&{HOT}'])
+def test_each_of_a_crowd_gets_the_note_at_once(expression):
+    """By then, guards hold back the copies without a time."""
+    site = Site()
+    clients = [site.connect(str(n), f't/%2B?{expression.replace("60", str(60 + n))}') for n in range(5)]
+    site.publish(*[site.report(1, v=90), b'{}', b'{"t":"unavailable"}', site.report(2, v=20)] * 110, topic='t/good')
+    site.publish(site.report(3, t=LOCAL, v='unavailable'), topic='t/late')
+    assert [NO_ZONE in note for note in notes(site)] == [True] * len(clients)
+
+
 def test_times_of_other_forms():
     site = Site()
     javascript = 'Thu Jan 01 2026 08:00:00 GMT+0100 (Central European Standard Time)'
