@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs the examples of docs/client-examples.md and docs/clients.md. A block of code is started, the example messages are
- * published, and what it prints must be the "output" block that follows. In these pages
+ * Runs the examples of docs/client-examples.md. A block of code is started, the example messages are
+ * published, and what it prints must be the "output" block that follows. In that page
  *
  *     ```js 3 subscriptions    sends this many SUBSCRIBEs; without a number it is one
  *
