@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Follows docs/prefix.md and the tables of docs/clients.md: the program for Paho Python, the spellings, and the real topic."""
+
+import subprocess
+import sys
+
+import manual
+import pytest
+from cases import skip_without
+from routing import CALLS, PAYLOADS, REAL_TOPIC, TOPIC, Program, by_callback, check_calls, start_broker, table
+from stage import ROOT
+
+# Debian 12 has Paho 1, and scripts/setup installs Paho 2 beside it.
+PYTHONS = [sys.executable, ROOT / '.deps/paho/bin/python']
+
+
+def start_program(broker, python):
+    skip_without(str(python))
+    path = broker.folder / 'callbacks.py'
+    path.write_text(manual.example('prefix-python').replace('1883', str(broker.port)))
+    program = Program(python, '-u', path)
+    program.start()
+    broker.log.await_line('Sending SUBACK to callbacks')
+    return program
+
+
+def restart(broker):
+    """Returns where the new broker's log begins."""
+    broker.stop()
+    start = len(broker.log.lines)
+    broker.start()
+    return start
+
+
+@pytest.mark.parametrize('python', PYTHONS, ids=['debian', 'paho2'])
+def test_each_callback_gets_its_messages_through_a_restart(python):
+    broker = start_broker()
+    program = start_program(broker, python)
+    broker.publish('{"value":30}', topic=TOPIC)
+    assert sorted(program.calls(broker)) == sorted(manual.example('prefix-output').splitlines())
+    check_calls(broker, program, rounds=10)
+    broker.log.await_line('Received PUBACK from callbacks', times=3 + 10 * len(CALLS) + 1)
+
+    broker.log.await_line('Sending SUBACK to callbacks', restart(broker))
+    check_calls(broker, program)
+
+
+@pytest.mark.parametrize('python', PYTHONS, ids=['debian', 'paho2'])
+def test_messages_that_were_queued_across_a_restart_reach_their_callbacks(python):
+    broker = start_broker()
+    program = start_program(broker, python)
+    program.stop()
+    broker.log.await_line('Client callbacks [')
+    broker.publish(*PAYLOADS, topic=TOPIC)
+    restart(broker)
+    broker.publish(*PAYLOADS, topic=TOPIC)
+    program.start()
+    assert by_callback(program.calls(broker)) == by_callback(CALLS * 2)
+
+
+def arrivals(broker, subscription, messages):
+    reader = broker.connect(f'reader{len(broker.log.lines)}')
+    reader.subscribe(subscription)
+    for topic, payload in messages:
+        broker.publish(payload, topic=topic)
+    reader.ping()
+    reader.unsubscribe(subscription)
+    return [(message.topic, message.payload.decode()) for message in reader.inbox]
+
+
+def test_a_message_arrives_on_the_topic_that_the_table_names():
+    broker = start_broker()
+    for _, subscription, topic in table('client-spellings')[1:]:
+        assert arrivals(broker, subscription, [(TOPIC, payload) for payload in PAYLOADS]) == [(topic, '{"value":30}')]
+
+
+def test_both_spellings_deliver_the_same():
+    payloads = ['{"on":true,"unit":"m/s","a":5,"b":6,"amount":101}', '{"on":false,"unit":"m","a":5,"b":5,"amount":1}']
+    messages = [(topic, payload) for topic in ('home/a/b', 'wind', 'meter', 'plug', 'orders/1') for payload in payloads]
+    broker = start_broker()
+    for _, first, last in table('prefix-spellings')[1:]:
+        [(topic, payload)] = arrivals(broker, last, messages)
+        prefix = first[first.index('?') :].split('/')[0]
+        assert arrivals(broker, first, messages) == [(f'{prefix}/{topic}', payload)]
+
+
+DELIVERED = '"?.unit=m%2Fs/wind/roof"'
+# The tools, the program around the manual's expression, and the commands that run it. test_callbacks.py has the other languages.
+PROGRAMS = {
+    'Python': ('python3', 'topic = TOPIC; print(LINE)', 'python3 source'),
+    'JavaScript': ('node', 'const topic = TOPIC; console.log(LINE);', 'node source'),
+    'C': (
+        'cc',
+        '#include <stdio.h>\n#include <string.h>\nint main(void) { const char *topic = TOPIC; puts(LINE); }',
+        'cc -x c source && ./a.out',
+    ),
+    'Rust': ('rustc', 'fn main() { let topic = TOPIC; println!("{}", LINE); }', 'rustc source -o a.out && ./a.out'),
+}
+
+
+@pytest.mark.parametrize('language', sorted(REAL_TOPIC.keys() - {'Go', 'Java', 'Node-RED'}))
+def test_the_real_topic(tmp_path, language):
+    tool, source, command = PROGRAMS[language]
+    skip_without(tool)
+    (tmp_path / 'source').write_text(source.replace('TOPIC', DELIVERED).replace('LINE', REAL_TOPIC[language]))
+    assert subprocess.check_output(command, shell=True, cwd=tmp_path, text=True) == 'wind/roof\n'
