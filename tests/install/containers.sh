@@ -23,7 +23,8 @@ create() {
 
 # ---- the Docker image --------------------------------------------------------------------------------------------
 
-start_image() { start chroot "$files" /docker-entrypoint.sh /usr/sbin/mosquitto -c /mosquitto/config/mosquitto.conf; }
+# The arguments, if any, are a command that runs the rest.
+start_image() { start "$@" chroot "$files" /docker-entrypoint.sh /usr/sbin/mosquitto -c /mosquitto/config/mosquitto.conf; }
 
 test_image_keeps_a_filter_with_an_existing_configuration() {
     create image
@@ -35,6 +36,27 @@ test_image_keeps_a_filter_with_an_existing_configuration() {
     expect "$(stat -c %u "$files/mosquitto/data/subscription-filter.jsonl")" 1883
     start_image
     check_filter
+}
+
+# The plugin finds the configuration files in /proc, as under Docker, and reads them as the image's user.
+test_image_takes_a_prefix_except_behind_a_mount_point() {
+    local subscription='?.t>25/room'
+    create image
+    mkdir -p "$files/proc"
+    printf '%s\n' 'persistence true' 'persistence_location /mosquitto/data/' 'allow_anonymous true' 'listener 1883' \
+        'listener 1884' 'mount_point site/' > "$files/mosquitto/config/mosquitto.conf"
+    start_image unshare --mount-proc="$files/proc"
+    subscribe -c -i callbacks -t "$subscription" -E
+    stop
+    start_image unshare --mount-proc="$files/proc"
+    publish -t room -m '{"t":19}'
+    publish -t room -m '{"t":26}'
+    expect "$(subscribe -c -i callbacks -t other -v -C 1)" "$subscription"' {"t":26}'
+
+    { subscribe -p 1884 -t "$subscription" -E 2>&1 || true; } | grep denied
+    publish -t room -m '{"t":27}'
+    subscribe -p 1884 -c -i callbacks -t other -E # the session moves behind the mount point
+    filters
 }
 
 test_image_works_for_any_user_without_a_configuration() {

@@ -13,6 +13,7 @@ BROKER_CONF = '/etc/mosquitto/mosquitto.conf'
 PLUGIN_CONF = '/etc/mosquitto/00-subscription-filter.conf'
 SUBSCRIBE = 'mosquitto_sub -q 1 -W 180'
 PUBLISH = 'mosquitto_pub -q 1'
+PREFIX = '?$payload>25/'
 BUILD = 'sudo apt update.*\ndpkg-buildpackage.*'  # build.sh has run these lines of the manual
 
 
@@ -34,6 +35,16 @@ def first_delivery(machine):
     """Publishes 19 and 26. The client of add_filter then returns, without sending its filter again."""
     machine.run(f'{PUBLISH} -t home/hall -m 19; {PUBLISH} -t home/hall -m 26')
     return machine.run(f'{SUBSCRIBE} -c -i reader -t other -C 1')
+
+
+def add_prefix(machine):
+    machine.run(f"{SUBSCRIBE} -c -i callbacks -t '{PREFIX}home/#' -E")
+
+
+def first_with_prefix(machine):
+    """As first_delivery, for the client of add_prefix. Returns the topic too."""
+    machine.run(f'{PUBLISH} -t home/hall -m 19; {PUBLISH} -t home/hall -m 26')
+    return machine.run(f'{SUBSCRIBE} -c -i callbacks -t other -v -C 1')
 
 
 def read_column(table, system):

@@ -3,7 +3,18 @@
 
 import manual
 import pytest
-from steps import PUBLISH, add_filter, add_rule, add_schema, check_protobuf, first_delivery, read_column
+from steps import (
+    PREFIX,
+    PUBLISH,
+    add_filter,
+    add_prefix,
+    add_rule,
+    add_schema,
+    check_protobuf,
+    first_delivery,
+    first_with_prefix,
+    read_column,
+)
 
 
 @pytest.fixture(autouse=True)
@@ -48,6 +59,13 @@ def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):
     add_schema(machine, 'docker')
     machine.wait_for(f'{logs} | grep "in force: .*1 format"')
     check_protobuf(machine)
+
+
+def test_a_prefix_works_in_the_container(machine):
+    add_prefix(machine)
+    machine.run('docker compose restart')
+    await_broker(machine)
+    assert first_with_prefix(machine) == f'{PREFIX}home/hall 26'
 
 
 def test_docker_starts_the_broker_after_the_advice_for_upgraders(machine):

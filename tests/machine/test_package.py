@@ -8,14 +8,17 @@ import pytest
 from steps import (
     BUILD,
     PLUGIN_CONF,
+    PREFIX,
     PUBLISH,
     SUBSCRIBE,
     add_filter,
+    add_prefix,
     add_rule,
     add_schema,
     check_protobuf,
     figure,
     first_delivery,
+    first_with_prefix,
     install,
     read_column,
 )
@@ -46,6 +49,24 @@ def test_a_filter_survives_a_reload_and_a_reboot(machine):
     add_schema(machine, 'Debian')
     machine.wait_for(f'sudo grep "in force: .*1 format" {log}')
     check_protobuf(machine)
+
+
+def test_a_prefix_works_except_behind_a_mount_point(machine):
+    """Under the unit, the plugin must be able to read the broker's configuration, with its include_dir."""
+    install(machine)
+    listeners = 'allow_anonymous true\nlistener 1883 127.0.0.1\nlistener 1884 127.0.0.1\nmount_point site/'
+    machine.append('/etc/mosquitto/conf.d/listeners.conf', listeners)
+    machine.run('sudo systemctl restart mosquitto')
+    add_prefix(machine)
+    machine.run('sudo systemctl restart mosquitto')
+    assert first_with_prefix(machine) == f'{PREFIX}home/hall 26'
+
+    assert 'denied' in machine.run(f"{SUBSCRIBE} -p 1884 -t '{PREFIX}home/#' -E || true")
+    machine.wait_for(f'sudo grep "refused.*mount_point" {LOG}')
+    machine.run(f'{PUBLISH} -t home/hall -m 27')
+    machine.run(f'{SUBSCRIBE} -p 1884 -c -i callbacks -t other -E')  # the session moves behind the mount point
+    machine.run(f'{PUBLISH} -t home/hall -m 28')
+    assert machine.run('systemctl show -P NRestarts mosquitto') == '0'
 
 
 def test_an_upgrade_keeps_an_armed_watchdog(machine):
