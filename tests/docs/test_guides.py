@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Plays the manual's timelines on brokers with its complete configurations."""
+"""Plays the manual's timelines on brokers with the settings that it recommends."""
 
 import os
 import re
@@ -12,12 +12,13 @@ from connection import Connection, publish_packets
 from process import Broker
 
 TOLERANCE_MS = 500  # the timelines show whole seconds
+FOR_ALARMS = 'persistence_location /var/lib/mosquitto/\n' + manual.example('recommended-configuration')
 
 
-def start(name, more=''):
-    """A broker with this configuration. Only its paths and its listener differ."""
+def start(more=''):
+    """A broker that loads the plugin and has these further lines. Only its paths and its listener differ."""
     broker = Broker('', 'mosquitto.db')
-    lines = manual.example(name) + more
+    lines = manual.example('install-loading') + 'listener 1883\nallow_anonymous true\n' + more
     for setting, value in (
         ('global_plugin', os.environ['TEST_PLUGIN']),
         ('persistence_location', broker.folder),
@@ -74,16 +75,16 @@ TIMELINES = [
 
 @pytest.mark.parametrize('table, column, option', TIMELINES)
 def test_timeline(table, column, option):
-    play(start('configuration-alarms'), table, column, f'device?{option}')
+    play(start(FOR_ALARMS), table, column, f'device?{option}')
 
 
 def test_a_zigbee_plug():
     command, table = manual.examples('zigbee-plug')
-    play(start('configuration-loading', 'listener 1883\nallow_anonymous true\n'), table, 2, shlex.split(command)[-1])
+    play(start(), table, 2, shlex.split(command)[-1])
 
 
 def test_an_alarm_survives_a_crash():
-    broker = start('configuration-alarms')
+    broker = start(FOR_ALARMS)
     subscription = shlex.split(manual.example('recommended-client'))[-1]
     client = subscriber(broker, subscription)
     broker.pass_time(20_000)
@@ -98,7 +99,7 @@ def test_an_alarm_survives_a_crash():
 
 
 def test_the_reader_can_count_the_watchdogs():
-    broker = start('configuration-alarms')
+    broker = start(FOR_ALARMS)
     client = subscriber(broker, shlex.split(manual.example('recommended-client'))[-1])
     for topic in 'freezer/cellar', 'freezer/kitchen', 'freezer/garage/state':
         client.ping(publish_packets(topic, b'-18', 0, False, 1))
@@ -109,7 +110,6 @@ def test_the_reader_can_count_the_watchdogs():
     assert arrived(client) == ['2']
 
 
-def test_the_complete_configurations_have_the_lines_that_the_promises_are_tested_with():
+def test_the_tutorial_has_the_lines_that_the_promises_are_tested_with():
     recommended = set(manual.example('recommended-configuration').splitlines())
-    assert recommended <= set(manual.example('configuration-alarms').splitlines())
     assert recommended <= set(''.join(manual.examples('tutorial-saving')).splitlines())

@@ -37,7 +37,7 @@ def start(folder):
 def follow(folder, advice, lines):
     """Take only the steps that the advice names."""
     words = ' '.join(advice.replace('`', '').split())
-    assert re.search(r"(Put these lines at|Put them at|filter's lines to) the top of \S*mosquitto.conf", words), words
+    assert re.search(r"(Put these lines at|filter's lines to) the top of \S*mosquitto.conf", words), words
     if 'If you have per_listener_settings, move that line above them' in words:
         lines = PER_LISTENER + lines
         for file in folder.rglob('*.conf'):
@@ -50,8 +50,8 @@ def readme(folder):
     follow(folder, manual.example('readme-order'), with_our_path(manual.example('readme-loading')))
 
 
-def configuration(folder):
-    follow(folder, manual.example('configuration-order'), with_our_path(manual.example('configuration-loading')))
+def install(folder):
+    follow(folder, manual.example('install-order'), with_our_path(manual.example('install-loading')))
 
 
 def package(folder):
@@ -66,7 +66,7 @@ def package(folder):
 
 
 def log(folder):
-    lines = with_our_path(manual.example('configuration-loading'))
+    lines = with_our_path(manual.example('install-loading'))
     main = folder / 'mosquitto.conf'
     before = main.read_text()
     with Mosquitto(folder, before + lines) as broker:
@@ -77,7 +77,7 @@ def log(folder):
 
 
 @pytest.mark.parametrize('layout', LAYOUTS)
-@pytest.mark.parametrize('advice', [readme, configuration, package, log])
+@pytest.mark.parametrize('advice', [readme, install, package, log])
 def test_a_wrong_password_still_fails(advice, layout, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / 'conf.d').mkdir()

@@ -54,7 +54,7 @@ class Site(Process):
         self.start()
 
     def start(self):
-        lines = re.sub(r'/usr/\S+', os.environ['TEST_PLUGIN'], manual.example('configuration-loading'))
+        lines = re.sub(r'/usr/\S+', os.environ['TEST_PLUGIN'], manual.example('install-loading'))
         lines += manual.example('workers-settings').replace('/var/lib/mosquitto', str(self.folder))
         lines += f'allow_anonymous true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
         broker = Mosquitto(self.folder, lines + self.more_lines)

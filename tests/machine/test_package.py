@@ -32,7 +32,7 @@ def test_a_filter_survives_a_reload_and_a_reboot(machine):
     assert ('critical security hole' in said) == bool(has_hole)
     add_filter(machine)
 
-    _, [conf], [restart], [log] = read_column('configuration-places', 'Debian')
+    _, [conf], [restart], [log] = read_column('install-places', 'Debian')
     [config_file], [sign, setting], [reload] = read_column('config-file-steps', 'Debian')
     machine.append(config_file, '{}')
     machine.edit(conf, sign + setting, setting)
