@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# A plain "meson setup" and "meson test" find a Mosquitto outside /usr through pkg-config alone.
+# shellcheck source=tests/install/cases.sh
+. "$(dirname "$0")/cases.sh"
+
+home=$(dirname "$MOSQUITTO_BIN")
+if [ "$home" = /usr ] || [ ! -e "$home/lib/pkgconfig/libmosquitto.pc" ]; then
+    skip_all 'the broker is in /usr, or pkg-config does not know it'
+fi
+
+# These tests need the broker, its headers, its clients, its plugins and its library.
+test_the_tests_build_and_pass() {
+    PKG_CONFIG_PATH=$home/lib/pkgconfig meson setup build "$root" --buildtype plain
+    meson test -C build --print-errorlogs plugin-message broker-harness install-examples examples
+}
+
+run_cases "$@"
