@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
 # The release's modules for the other processor filter in a broker under qemu, and its tool needs no other file.
+# The tests of the JSON reader run there too.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
 . "$root/tests/install/small_broker.sh"
@@ -40,6 +41,37 @@ test_static_tool() {
     use_target "glibc-$other"
     expect "$(printf '{"t":%s}\n' 19 26 | "qemu-$cpu" "$tool" grep '.t>25')" '{"t":26}'
     expect "$(readelf -dl "$tool" | grep -c 'NEEDED\|INTERP')" 0
+}
+
+# The JSON reader has code of its own for each processor, and `char` is unsigned on ARM.
+# shellcheck disable=SC2154 # use_target sets these
+test_json_reader() {
+    local package names=(filter-json filter-json-plain filter-batches filter-elements filter-payload filter-read)
+    use_target "glibc-$other"
+    debian_binaries "$other" "$PWD/packages" libcunit1 libcunit1-dev libjansson4 libjansson-dev
+    for package in packages/*_"$other".deb; do
+        dpkg-deb --extract "$package" libraries
+    done
+    cat > machine.ini << INI
+[binaries]
+c = '$compiler'
+ar = '${cross}ar'
+pkgconfig = 'pkg-config'
+exe_wrapper = ['qemu-$cpu', '-L', '$sysroot']
+[properties]
+sys_root = '$PWD/libraries'
+pkg_config_libdir = '$PWD/libraries/usr/lib/$cpu-linux-gnu/pkgconfig'
+[built-in options]
+c_args = ['-idirafter', '/usr/include'] # for uthash.h
+[host_machine]
+system = 'linux'
+cpu_family = '$cpu'
+cpu = '$cpu'
+endian = 'little'
+INI
+    meson setup build "$root" --cross-file machine.ini --werror -Dplugin=false -Dexamples=false -Dbench=false
+    # Their short forms are long enough under qemu.
+    env -u TEST_LONG meson test -C build --print-errorlogs --timeout-multiplier 10 "${names[@]}"
 }
 
 run_cases "$@"
