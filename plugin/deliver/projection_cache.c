@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/projection_cache.h"
 
+#include "filter/base/cache.h"
 #include "filter/base/hash.h"
 #include "filter/host.h"
 #include "plugin/message/content.h"
@@ -41,7 +42,7 @@ const struct sf_text *projection_cache_find(const struct projection_cache *cache
     const struct projected *result = map_get(&cache->by_hash, cache, hash_message(cache, get, check));
     bool is_same = result != NULL && result->get == get && decoding_is_same(&result->decoding, result->topic, check) &&
                    content_is_same(&result->content, check);
-    return is_same ? &result->text : NULL;
+    return CACHE_HIT(is_same) ? &result->text : NULL;
 }
 
 static struct sf_text copy_text(char *to, struct sf_text text) {
