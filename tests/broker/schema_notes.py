@@ -558,6 +558,37 @@ def test_with_notes_messages_a_client_gets_them():
     assert own_notes(site, client) == site.notes(client) == ['.oilTemp: t.M has no field oilTemp; it has oil_temp']
 
 
+def test_notes_none():
+    """Each subscription but the refused one gets another kind of note by default. Nothing else differs."""
+
+    def play(lines):
+        site = Site(
+            f'plugin_opt_max_payload_bytes 1000\n{lines}',
+            rules=[{'name': 'r', 'topic': 't/w', 'write': '.oilTemp < 5'}],
+            subscriptions=[{'name': 'd', 'topic': 'd/1', 'filter': '.a=1'}],
+        )
+        mistakes = [['t/1?.oilTemp>1'], ['j?.a="x"'], ['j?.tmp>1'], ['j?sql:AGE(.t) < 9'], ['j?.v>1'], ['d/+']]
+        mistakes += [['j?becomes&.temp>1', 'j?.temp>2'], ['j?get:.temp', '+']]
+        clients = [site.connect(SYS + 'notes/#', *texts) for texts in mistakes]
+        refused = site.connect(SYS + 'refused/#')
+        refused.ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription(['j?sql:('])), mqtt.SUBACK)
+        for payload in [b'{"temp":5,"t":"08:00","v":2}'] * 25 + [b'{"v":"%s"}' % (b'x' * 1000)]:
+            site.admin.ping(mqtt.publication('j', payload))
+        site.write_schema(SCHEMA.replace('count', 'total'))
+        assert 'too much: .oilTemp' in site.reload()
+        refused.ping()
+        assert refused.inbox and site.tried(subscription='t/1?.count>1')
+        notes = [site.notes(client) + own_notes(site, client) for client in clients]
+        assert ('note on subscription' in site.broker.log()) == any(notes)
+        delivered = [[message.payload for message in client.inbox if message.topic == 'j'] for client in clients]
+        stats = site.ask('getStats')
+        return notes, (delivered, stats['messages'], re.findall(r'[rR]eplaced\w*.: (\d+)', str(stats)))
+
+    (notes, usual), (none, without) = play(''), play('plugin_opt_notes none')
+    assert all(notes) and not any(none)
+    assert without == usual and usual[2] == ['1']
+
+
 def test_but_not_for_a_subscription_that_is_denied():
     acls = [
         {'acltype': kind, 'topic': topic, 'allow': True}
