@@ -20,8 +20,9 @@ struct watch_state {
     uint8_t per_found;        /* the fields of per: that a message has had (per_lint.h) */
     uint8_t n_without_per;    /* copies that lacked one of the others */
     uint8_t n_times;          /* copies that DETECT_EARLY_TIME has seen */
-    bool saw_text;            /* a copy that was held back for a missing value was not binary */
-    bool told_size;           /* a note has said that a payload was too long */
+    bool saw_plain : 1;       /* a copy that was held back for a missing value was a text or an image */
+    bool told_format : 1;     /* a note has said that a payload was not JSON, or could not be decoded */
+    bool told_size : 1;       /* a note has said that a payload was too long */
     uint16_t pending;         /* the changes above, and the detectors that still run. READ tests only this word */
 };
 

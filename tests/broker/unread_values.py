@@ -13,6 +13,7 @@ NO_ZONE = '.t has no time zone'
 DEFAULT = {'name': 'fresh', 'topic': 't/+', 'filter': FRESH}
 CBOR = b'\xa1\x64temp\x18\x1a'
 INFLUX = b'air,room=a humidity=40,temp=26 1767268800000000000'
+JPEG, PNG, WEBP = b'\xff\xd8\xff\xe0\0\x10JFIF\0', b'\x89PNG\r\n\x1a\n\0\0', b'RIFF\x10\0\0\0WEBPVP8 '
 NOT_JSON = 'not a JSON object or list'
 
 
@@ -177,6 +178,27 @@ def test_other_payloads_beside_json():
     for n, (subscription, payloads) in enumerate(cases):
         assert NOT_JSON not in str(play(site, f'{n}/{subscription}', payloads, f'{n}/a')), (subscription, payloads)
         site.wait(10)
+
+
+@pytest.mark.parametrize('image', [JPEG, PNG, WEBP], ids=['JPEG', 'PNG', 'WebP'])
+def test_twenty_retained_images(image):
+    site = Site('plugin_opt_retained filter')
+    for n in range(20):
+        site.publish(image, topic=f'cam/{n}/image', retain=True)
+    right, wrong = site.connect('a', 'cam/%23?.label=person'), site.connect('b', 'cam/%23?.lable=person')
+    site.publish(b'{"label":"person"}', topic='cam/1/event')
+    assert [len(received(client)) for client in (right, wrong)] == [1, 0]
+    assert the_note(site) == 'the payload has no .lable; it has .label'
+
+
+@pytest.mark.parametrize('subscription', ['t/%23', 't/a', '%23'])
+def test_a_note_on_the_format_does_not_end_the_search_for_a_name(subscription):
+    site = Site(formats=[{'topic': 'spBv1.0/#', 'format': 'sparkplug'}])
+    topic, words = ('spBv1.0/g/NDATA/n', 'could not be decoded') if subscription == '%23' else ('t/a', NOT_JSON)
+    before = play(site, f'{subscription}?.lable=person', [CBOR] * 3, topic)
+    assert sum(words in note for note in before) == 1
+    site.publish(b'{"door":1}', *[b'{"label":"car"}'] * 2, topic='t/a')
+    assert notes(site) == [*before, 'the payload has no .lable; it has .label']
 
 
 def test_a_topic_with_a_format():
