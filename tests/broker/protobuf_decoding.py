@@ -5,6 +5,7 @@ import json
 import os
 import random
 import signal
+import struct
 
 import mqtt
 import pytest
@@ -190,6 +191,24 @@ def test_an_undecodable_message_gets_a_note_with_its_reason():
     assert len(Site('plugin_opt_max_payload_bytes 200000').play('.count=0', f(17, b'') * 700)) == 1
 
 
+@pytest.mark.parametrize(
+    'subscription, rules',
+    [
+        ('t/1?.count=0', []),
+        ('t/1?get:.count', []),
+        ('t/1', rule(read='.count = 0')),
+        ('t/1', rule(write='.count = 0')),
+        ('t/1?get:.on&.count=0', rule(read='.count = 0 OR $qos = 1', write='.count = 0 OR $qos = 1')),
+    ],
+    ids=['filter', 'get', 'read', 'write', 'all'],
+)
+def test_each_undecodable_message_counts_once(subscription, rules):
+    site = Site(rules=rules)
+    clients = [site.connect(subscription) for _ in range(3)]
+    site.publish(*[b'{"count":0}'] * 10)
+    assert site.ask('getStats')['data']['messages']['undecodable'] == 10 and not any(map(got, clients))
+
+
 def test_sparkplug_wins_on_its_own_topics():
     site = Site(formats=[{**ENTRY, 'topic': '#'}, SPARKPLUG])
     metric, zero = site.connect('%23?get:.metrics.T'), site.connect('%23?.count=0')
@@ -293,6 +312,18 @@ def test_retained_messages_are_charged_for_their_json(payload, n_read):
         stats = site.ask('getStats')['data']
         assert 40 - stats['messages']['retainedHeldBack'] == n_read
         assert stats['messages']['decoded'] <= n_read + 1, 'messages beyond the budget are not decoded'
+
+
+def test_a_search_does_not_pay_for_decoding_again():
+    schema = '''syntax = "proto3"; package t; message M { repeated Sensor sensors = 2; }
+        message Sensor { string name = 1; double value = 2; bool ok = 3; }'''
+    site = Site('max_queued_messages 0', schema)
+    payload = b''.join(f(2, f(1, b'sensor%d' % i) + b'\x11' + struct.pack('<d', 20.5) + f(3, 1)) for i in range(45))
+    assert len(payload) > 1000
+    site.device.ping(b''.join(mqtt.publication(f't/{i}', payload, retain=True) for i in range(5000)))
+    client = site.connect("t/%2B?sql:ANY(.sensors[*].name = 'sensor1' AND .sensors[*].value > 0)", options=0)
+    assert site.ask('getStats')['data']['messages']['retainedHeldBack'] == 0
+    assert len(await_payloads(client, 5000)) == 5000
 
 
 # ---- delivery options ----

@@ -96,6 +96,16 @@ WRONG = {
     '.raw=a:b:':                        'hexadecimal',
     '.raw>5':                           'hexadecimal',
     '.extra.blobs[*]=hello':            'hexadecimal',
+    '.count=!0a0b0c0d':                 'it is never !0a0b0c0d, because it is read as a decimal number',
+    '.id!=0x0a0b0c0d':                  'a decimal number',
+    "sql:.list[*] IN ('1', 'a')":       'a decimal number',
+    '.extra.boxed=true':                'a decimal number',
+    '.many[count:x].on=true':           'a decimal number',
+    '.oil_temp=nan':                    'a decimal number, NaN, Infinity or -Infinity',
+    '.took=5s':                         'it is never 5s, because it is read as a number of seconds',
+    "sql:.raw CONTAINS 'help'":         'write string in place of bytes in a copy of the .proto',
+    "sql:.raw NOT STARTSWITH '40f1'":   'a copy of the .proto',
+    "sql:.extra.blobs[*] LIKE '4_'":    'a copy of the .proto',
     '.on=1':                            'a bool is read as true or false',
     '.on>0':                            'a bool is read as true or false',
     'sql:AGE(.cuont) < 9':              'it has count',
@@ -118,6 +128,7 @@ RIGHT = [
     "sql:.at BETWEEN '2026-01-01T00:00:00Z' AND '2027-01-01T00:00:00Z'", 'sql:EPOCH(.at) > 5', '.took>1.5', '.raw=AQID',
     '.raw=C50A084A', '.raw=BAABAABAAAEA', '.raw=AQ%3D%3D', "sql:.raw <> ''", 'sql:LENGTH(.raw) > 4', 'sql:NOT .on', 'sql:.on = TRUE',
     '.lastName>5', 'sql:$payload.count = 1', 'sql:."count" = 1', 'get:.', 'changed:.tags,.list&per:$topic[1]',
+    '.oil_temp!=NaN', '.oil_temp=-Infinity', '.took=5', "sql:.level <> ''", "sql:.id LIKE '12_'", "sql:.lastName CONTAINS 'a'",
     'every:1s&partial', '$payload=offline', 'room=a', 'tag:a||b',
 ]
 # fmt: on
@@ -241,6 +252,7 @@ def test_right_filters():
 def test_the_advice_works():
     site = Site()
     payload = encoded('oil_temp: 2 mode: RUN list: 1 tags { key: "k" value: 1 } at { seconds: 1800000001 }')
+    payload += encoded('id: 0x0a0b took { seconds: 5 }')
     for mistake, pattern, form in [
         ('.oilTemp>1', r'it has (\w+)$', '.{}>1'),
         ('.mode=run', r'it has (\w+)$', '.mode={}'),
@@ -248,12 +260,27 @@ def test_the_advice_works():
         ('.mode>0', r'names with (\w+)$', "sql:.mode {} ('RUN')"),
         ('.list=1', r'so (\S+) or', '.list{}=1'),
         ('.at>1800000000', r'and (\w+) give', 'sql:{}(.at) > 1800000000'),
+        ('.id=0x0a0b', r'as a (decimal) number', '.id=2571'),
+        ('.took=5s', r'a number of (seconds)', '.took=5'),
         ('sql:.count IS NULL', r'such as (\w+),', 'sql:.count = {}'),
     ]:
         wrong = tool('match', site.format, mistake, '--payload-hex', payload.hex())
         mended = form.format(re.search(pattern, wrong.stderr, re.M)[1])
         right = tool('match', site.format, mended, '--payload-hex', payload.hex())
         assert (wrong.returncode, right.returncode, right.stderr) == (1, 0, ''), mended
+
+
+def test_the_advice_on_bytes_works():
+    site = Site()
+    client = site.connect("t/1?sql:.raw CONTAINS 'help'")
+    new, old = re.search(r'write (\w+) in place of (\w+)', site.notes(client)[0]).groups()
+    payloads = [encoded(f'raw: "{text}"') for text in ('send help', 'all well', r'\xff')]
+    site.publish(*payloads)
+    site.write_schema(SCHEMA.replace(f'{old} raw', f'{new} raw'))
+    assert 'note' not in site.reload()
+    site.publish(*payloads)
+    client.ping()
+    assert [message.payload for message in client.inbox] == payloads[:1]
 
 
 def test_presence_in_proto2():
@@ -510,6 +537,47 @@ def test_a_new_schema_gives_about_100_notes():
     site.broker.write('config.json', json.dumps({'formats': [ENTRY]}))
     site.reload()
     assert site.ask('listNotes')['totalCount'] == 100
+
+
+def reload_with(site, schema):
+    """The log, without the limits that earlier notes have used up."""
+    site.broker.pass_time(11_000)
+    site.write_schema(schema)
+    return site.reload(turns=10)
+
+
+def test_the_log_has_all_filters_of_one_client_at_each_try_of_a_schema():
+    site = Site()
+    site.connect(*(f't/{i}?{".count" if i < 15 else ".level"}>{i}' for i in range(30)))
+    for _ in range(2):
+        log = reload_with(site, SCHEMA.replace('count', 'total').replace('level', 'height'))
+        assert [log.count(words) for words in ('no field count', 'no field level', 'do not fit')] == [15, 15, 0]
+        assert 'note' not in reload_with(site, SCHEMA)
+
+
+@pytest.mark.parametrize(
+    'n_filters, left_out',
+    [(3, 'of 3 of them. 3 have the same filters, and 0'), (150, 'of 100 of them. 100 have the same filters, and 100')],
+)
+def test_the_log_says_how_much_it_leaves_out(n_filters, left_out):
+    site = Site()
+    for _ in range(2):
+        site.connect('t/fine?.on=true', *(f't/{i}?.count>{i}' for i in range(n_filters)))
+    log = reload_with(site, SCHEMA.replace('count', 'total'))
+    assert log.count('no field count') == min(n_filters, 100)
+    assert f'{2 * n_filters} subscriptions do not fit their Protobuf schema. The log has the notes {left_out}' in log
+    command = re.search(r'(\w+) lists all filters', log)[1]
+    flag = re.search(r'mosquitto_filter check (--\w+)', log)[1]
+    assert '.count>0' in str(site.ask(command, count=1000))
+    assert notes_of_tool('check', flag, site.format.split('=')[1], '.count>0')
+
+
+def test_narrowing_a_sparkplug_entry_starts_the_check():
+    site = Site(formats=[ENTRY, {'topic': '#', 'format': 'sparkplug'}])
+    assert 'narrow that entry' in site.new_log()
+    assert site.notes(site.connect('t/1?.cuont>1')) == []
+    site.broker.write('config.json', json.dumps({'formats': [ENTRY, {'topic': 'spBv1.0/#', 'format': 'sparkplug'}]}))
+    assert site.reload().count('no field cuont') == 1
 
 
 # ---- who learns the names ----
