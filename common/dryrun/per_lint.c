@@ -6,17 +6,29 @@
 
 #include <stdio.h>
 
-enum { MEANT_BYTES = 400 };
+enum { MEANT_BYTES = 400, NOTE_BYTES = MEANT_BYTES + sizeof(struct sf_shown) + 100 };
+
+/* The slot of the field that has this bit in a set. SF_NO_SLOT: there is none. */
+static uint32_t field_at(const struct sf_delivery *options, size_t bit) {
+    const size_t n_per = sf_delivery_n(options, SF_LIST_PER);
+    if (bit < n_per) {
+        return options->slots[options->starts[SF_LIST_PER] + bit];
+    }
+    if (bit - n_per < sf_delivery_n(options, SF_LIST_EXCEPT)) {
+        return options->slots[options->starts[SF_LIST_EXCEPT] + bit - n_per];
+    }
+    return SF_NO_SLOT;
+}
 
 bool per_lint_watch(const struct sf_filter *filter, struct sf_message *message, enum sf_truth truth, uint8_t *found) {
     const struct sf_delivery *options = sf_filter_delivery(filter);
     bool is_missing = false;
     for (size_t i = 0; i < PER_LINT_FIELDS; i++) {
+        const uint32_t field = (*found >> i & 1) == 0 ? field_at(options, i) : SF_NO_SLOT;
         enum sf_content content = SF_CONTENT_TEXT;
         struct sf_text value;
-        if (i < sf_delivery_n(options, SF_LIST_PER) && (*found >> i & 1) == 0) {
-            content =
-                sf_read_text(message, options->slots[options->starts[SF_LIST_PER] + i], &value.data, &value.bytes);
+        if (field != SF_NO_SLOT) {
+            content = sf_read_text(message, field, &value.data, &value.bytes);
         }
         if (content == SF_CONTENT_MISSING) {
             is_missing = true;
@@ -27,15 +39,40 @@ bool per_lint_watch(const struct sf_filter *filter, struct sf_message *message, 
     return is_missing && (truth == SF_TRUE || (truth == SF_FALSE && options->has_becomes));
 }
 
+bool per_lint_lacks_per(const struct sf_filter *filter, uint8_t found) {
+    return found != PER_LINT_ALL &&
+           (size_t)__builtin_ctz(~(unsigned)found) < sf_delivery_n(sf_filter_delivery(filter), SF_LIST_PER);
+}
+
 static void keep_meant(void *meant, const char *text, size_t bytes) {
     snprintf(meant, MEANT_BYTES, ": %.*s", (int)bytes, text);
 }
 
+static bool write_except(const struct sf_filter *filter, uint8_t found, struct sf_message *message,
+                         struct sf_text payload, sf_write_fn *write, void *user) {
+    for (size_t i = 0; i < PER_LINT_FIELDS; i++) {
+        const uint32_t field = (found >> i & 1) == 0 ? field_at(sf_filter_delivery(filter), i) : SF_NO_SLOT;
+        char meant[MEANT_BYTES] = "", note[NOTE_BYTES];
+        if (field != SF_NO_SLOT) {
+            sf_filter_write_deeper(filter, message, payload, field, keep_meant, meant);
+        }
+        if (meant[0] != '\0') {
+            snprintf(note, sizeof note, "no message so far has %s, so except: ignores nothing by that name%s",
+                     sf_show(sf_filter_field_name(filter, field, &(bool){false})).text, meant);
+            write(user, note, strlen(note));
+            return true;
+        }
+    }
+    return false;
+}
+
 bool per_lint_write(const struct sf_filter *filter, uint8_t found, struct sf_message *message, struct sf_text payload,
                     struct property_names names, sf_write_fn *write, void *user) {
-    const struct sf_delivery *options = sf_filter_delivery(filter);
-    const uint32_t field = options->slots[options->starts[SF_LIST_PER] + __builtin_ctz(~(unsigned)found)];
-    char meant[MEANT_BYTES] = "", note[MEANT_BYTES + sizeof(struct sf_shown) + 100];
+    if (!per_lint_lacks_per(filter, found)) {
+        return write_except(filter, found, message, payload, write, user);
+    }
+    const uint32_t field = field_at(sf_filter_delivery(filter), (size_t)__builtin_ctz(~(unsigned)found));
+    char meant[MEANT_BYTES] = "", note[NOTE_BYTES];
     property_lint_field(filter, message, field, names, keep_meant, meant);
     sf_filter_write_meant(filter, message, payload, field, keep_meant, meant);
     snprintf(note, sizeof note, "no message so far has %s, so per: cannot tell devices apart by it%s",

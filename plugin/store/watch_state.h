@@ -17,7 +17,7 @@ struct watch_state {
     uint8_t n_missing;        /* copies that were held back for a missing value */
     uint8_t n_examined;       /* copies that were examined for lists */
     uint8_t n_operand_checks; /* copies that were examined for a suspect operand */
-    uint8_t per_found;        /* the fields of per: that a message has had (per_lint.h) */
+    uint8_t per_found;        /* the fields of per: and except: that a message has had (per_lint.h) */
     uint8_t n_without_per;    /* copies that lacked one of the others */
     uint8_t n_times;          /* copies that DETECT_EARLY_TIME has seen */
     bool saw_plain : 1;       /* a copy that was held back for a missing value was a text or an image */

@@ -162,6 +162,16 @@ CLOSE_CALLS = [
     ("sql:.type = 'rgb' OR .value = 'on'", [{'type': 'rgb', 'value': [1, 2]}, {'value': 'on'}]),
     ('per:.id&becomes&.type=leak', [{'type': 'beat'}] * 6 + [{'type': 'leak', 'id': 1}]),
     (r"sql:.user LIKE 'CORP\%' OR .user LIKE 'PC1\%'", [{'user': r'CORP\bob'}]),
+    ('.t[*]>80&.t[*]<10', [{'t': [5, 90]}]),
+    ('.t[*]>5&.t[*]<5', [{'t': [4, 6]}]),
+    ('sql:ANY(.t[*] >= 18 AND .t[*] <= 24)', [{'t': [20]}]),
+    ('.id=0x7E8', [{'id': '0x7E0'}, {'id': '0x7E8'}]),
+    ('.id=0x00158d0001a2b3c4', [{'id': 5}, {'id': '0x00158d0001a2b3c4'}]),
+    ('.id=0x7E8&.type=can', [{'type': 'job', 'id': 1}, {'type': 'can', 'id': '0x7E8'}]),
+    ('changed&except:.seen', [{'config': {'advanced': {'seen': 'ISO'}}}, {'on': 1}]),
+    ('changed&except:.seen', [{'devices': [{'seen': 1}]}, {'on': 1}]),
+    ('changed&except:.temp', [{'temp': 1, 'limits': {'temp': 9}}, {'limits': {'temp': 8}}]),
+    ("sql:$payload CONTAINS 'home'", ['"away"', '"home"']),
     ('sql:.x > 2048/8/4', [{'x': 65}]),
 ]
 
@@ -173,6 +183,12 @@ def test_filters_that_are_close_to_a_mistake():
         for play in site.play, grep:
             arrived, notes = play(expression, messages)
             assert arrived and notes == [], expression
+
+
+def test_payloads_in_quotes_beside_others():
+    site = Site()
+    assert site.play('$payload=home', ['"a remark"'] * 19 + ['away', '"a remark"', 'home'] * 20)[1] == []
+    assert site.play('$topic[2]=d&$payload=home', ['"a remark"'] * 40)[1] == []
 
 
 def test_an_arrow_in_a_topic():

@@ -51,6 +51,8 @@ OPERANDS = [
     ('.port!=0,202', 'for a list', having('port', 1), having('port', 0, 202)),
     ('.t=21,5', 'for a list', having('t', 21, 5), having('t', 21.5)),
     ('.t=21,5', 'for a decimal comma', having('t', 21.5), having('t', 21, 5)),
+    ('.id=0x7E8', 'hexadecimal', having('id', 2024), having('id', 1)),
+    ('.bus=a&.id!=0XFFffFFff', 'hexadecimal', [{'bus': 'a', 'id': 1}], [{'bus': 'a', 'id': 2**32 - 1}]),
     ('.t=21,05', 'comma', having('t', 21.05), having('t', 21, 5)),
     (
         "sql:.k = 'person' OR .t MOD 86400 >= 25200",
@@ -121,6 +123,28 @@ def test_per_after_heartbeats(play):
     find('so far .* it has .Id', play('per:.id&becomes&.state=leak', [{'state': 'dry', 'Id': 1}] * 25)[1])
 
 
+def test_two_bounds_on_one_list(play):
+    apart, within = having('list', [15, 30]), having('list', [15, 20])
+    for mistake in '.list[*]>=18&.list[*]<=24', '.list[*]<25&.list[*]>-1e1', 'sql:18 <= .list[*] AND .list[*] <= 24':
+        meant = find('two bounds.* write as in (.*)', play(mistake, apart)[1])
+        assert play(meant, apart + within) == (payloads(within), []), mistake
+
+
+def test_except_with_a_field_that_is_one_level_deeper(play):
+    messages = [{'ts': n, 'v': {'temp': n, 'on': n > 20}} for n in range(25)]
+    for options in 'changed&except:.ts,.rssi,{}', 'changed&per:.v.on&except:{},.ts':
+        arrived, notes = play(options.format('.temp'), messages)
+        meant = find(r'no message so far has .temp, so except: .* has (\S+)', notes)
+        assert len(arrived) == 25 and len(notes) == 1
+        assert play(options.format(meant), messages) == (payloads([messages[0], messages[21]]), [])
+
+
+def test_a_payload_in_quotes(play):
+    arrived, notes = play('$payload=home', ['"away"', '"home"'] * 12)
+    meant = find('in quotes.* as in (.*)', notes).replace('ON', 'home')
+    assert arrived == [] and play(meant, ['"away"', '"home"'] * 12) == (['"home"'] * 12, [])
+
+
 def test_a_misspelt_field_of_a_watchdog():
     for mistake in 'silent:10m&changed:.dpth', 'silent:10m&changed:.depth&get:.dpth':
         find('it has .depth', Site().play(mistake, having('depth', 1) * 25)[1])
@@ -186,6 +210,13 @@ def test_warnings_beside_other_notes():
         (True, True),
     ]
     assert find(NAME, lines) == '$username'
+
+
+def test_two_bounds_in_a_rule():
+    meant = find(r'two bounds.* as in (.*)\. That', [check_rules(rule('.list[*] >= 18 AND .list[*] <= 24', 'write'))])
+    assert check_rules(rule(meant, 'write')) == ''
+    good, bad = having('list', [18, 24], []), having('list', [15, 30], [20, 30])
+    assert Site(rule(meant, 'write')).play('sql:TRUE', bad + good)[0] == payloads(good)
 
 
 def test_a_fraction_in_a_rule():
