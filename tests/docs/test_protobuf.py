@@ -13,8 +13,9 @@ import manual
 import mqtt
 import pytest
 from cases import skip_without, to_close
-from connection import PATIENCE_S, Connection
+from connection import PATIENCE_S, RETAIN_AS_PUBLISHED, Connection
 from process import STORES, Broker
+from proto_wire import f
 
 skip_without('protoc')
 
@@ -196,6 +197,38 @@ def test_what_else_can_match():
     fleet.publish(b'', retain=True)
     assert arrived(low) == arrived(wide) == [without_battery, b'85', b'']
     assert arrived(not_empty) == [without_battery, b'85']
+
+
+def test_get_and_a_deletion():
+    fleet = Fleet()
+    value = fleet.connect('value', 'fleet/+/up?get:.battery')
+    not_empty = fleet.connect('not_empty', 'fleet/+/up?get:.battery&$payload_bytes>0')
+    mirror = fleet.connect('mirror')
+    mirror.subscribe('fleet/+/up?get:.battery', RETAIN_AS_PUBLISHED)
+    fleet.publish(*fleet.encode('python', {'battery': 15}), b'', retain=True)
+    assert [arrived(client) for client in (value, not_empty, mirror)] == [[b'15', b'0'], [b'15'], [b'15', b'']]
+
+
+def test_where_protoc_runs():
+    fleet = Fleet()
+    (fleet.home / 'acme').mkdir()
+    (fleet.home / 'acme/units.proto').write_text('syntax = "proto3";')
+    (fleet.home / 'acme/fleet.proto').write_text(manual.example('protobuf-schema') + 'import "acme/units.proto";')
+    command = manual.example('protobuf-compile').strip()
+    assert 'not found' in fleet.run(f'cd acme && ! {command}')[0]
+    fleet.run('rm fleet.desc && ' + command.replace('fleet.proto', 'acme/fleet.proto'))
+    assert fleet.run("mosquitto_filter check --format fleet.desc:fleet.Report '.battery<20'") == ['valid']
+
+
+def test_a_message_inside_bytes():
+    fleet = Fleet()
+    reader = fleet.connect('reader', 'fleet/+/up?.report.battery<20')
+    low, full = (f(1, report) for report in fleet.encode('python', {'battery': 15}, {'battery': 90}))
+    fleet.broker.write('config/settings.json', manual.example('protobuf-formats').replace('Report', 'Envelope'))
+    for line, expected in zip(manual.example('protobuf-bytes').splitlines(), ([], [low]), strict=True):
+        fleet.install(manual.example('protobuf-schema') + line[1:])
+        fleet.publish(low, full)
+        assert arrived(reader) == expected
 
 
 def test_the_rule():
