@@ -34,7 +34,7 @@ bool tombstones_keep(struct tombstones *tombstones, struct subscription *subscri
     if (subscription->section->shared != NULL && !tombstones_have_groups(tombstones)) {
         return false;
     }
-    if (subscription_is_unsaved(subscription)) {
+    if (subscription_is_unsaved(subscription) || subscription->section->is_secondary) {
         return false;
     }
     if (subscription->state != SUBSCRIPTION_REMOVED && !tombstones_have_room(subscription->session)) {

@@ -16,6 +16,11 @@ const char *mosquitto_client_address(const struct mosquitto *client) {
     return "127.0.0.1";
 }
 
+int mosquitto_client_port(const struct mosquitto *client) {
+    (void)client;
+    return 1883;
+}
+
 const char *mosquitto_client_id(const struct mosquitto *client) {
     return client == NULL ? NULL : client->id;
 }

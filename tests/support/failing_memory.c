@@ -27,6 +27,7 @@ char *__wrap_strdup(const char *text);
 char *__wrap_strndup(const char *text, size_t most);
 char *__wrap_realpath(const char *path, char *resolved);
 ssize_t __wrap_getline(char **line, size_t *capacity, FILE *file);
+ssize_t __wrap_getdelim(char **line, size_t *capacity, int end, FILE *file);
 
 /* A large block that was freed makes room for small ones, until a large one is allocated again. */
 static bool fits(size_t size) {
@@ -98,9 +99,9 @@ char *__wrap_realpath(const char *path, char *resolved) {
 }
 
 /* As the C library's, with an allocator that can fail. */
-ssize_t __wrap_getline(char **line, size_t *capacity, FILE *file) {
+ssize_t __wrap_getdelim(char **line, size_t *capacity, int end, FILE *file) {
     size_t used = 0;
-    for (int c = 0; c != '\n' && (c = getc(file)) != EOF;) {
+    for (int c = EOF; c != end && (c = getc(file)) != EOF;) {
         if (*line == NULL || used + 2 > *capacity) {
             size_t wanted = *line == NULL ? 120 : *capacity * 2;
             char *grown = __wrap_realloc(*line, wanted);
@@ -114,6 +115,10 @@ ssize_t __wrap_getline(char **line, size_t *capacity, FILE *file) {
         (*line)[used] = '\0';
     }
     return used == 0 ? -1 : (ssize_t)used;
+}
+
+ssize_t __wrap_getline(char **line, size_t *capacity, FILE *file) {
+    return __wrap_getdelim(line, capacity, '\n', file);
 }
 
 static void arm(size_t n, bool only_one) {

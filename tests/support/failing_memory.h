@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * An allocator that can fail on purpose. In executables that depend on failing_memory_dep, the linker sends calls of
- * malloc, calloc, realloc, free, strdup, strndup, realpath and getline to this file. That includes calls in static
+ * malloc, calloc, realloc, free, strdup, strndup, realpath, getline and getdelim to this file. That includes calls in static
  * libraries, but not those inside shared libraries. */
 #ifndef TESTS_SUPPORT_FAILING_MEMORY_H
 #define TESTS_SUPPORT_FAILING_MEMORY_H

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * unfiltered: the subscriptions without a filter, of all clients. The broker does not tell a plugin about them. But any
+ * client may add a prefix later, and then the plugin must know their options (slots.h, renaming.h).
+ *
+ * Brokers without any prefix pay for this too, so it keeps hashes and no texts: 16 bytes for a subscription, in a hash
+ * table for each client.
+ *
+ * An entry ends with its UNSUBSCRIBE, or when a filter replaces it. One that another plugin has removed stays until its
+ * session ends. Expired sessions have no event, and are forgotten before the table of clients grows.
+ */
+#ifndef PLUGIN_UNFILTERED_H
+#define PLUGIN_UNFILTERED_H
+
+#include "plugin/broker/broker.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    QOS_UNKNOWN = 3,
+    OPTIONS_UNKNOWN = QOS_UNKNOWN, /* of a subscription that the broker has restored */
+};
+
+/* State files contain these hashes. */
+struct unfiltered_subscription {
+    uint64_t topic_hash;      /* of the topic filter; never 0 */
+    uint32_t identifier;      /* Subscription Identifier; 0: none */
+    uint32_t group_hash : 24; /* of the share name; 0: it is not shared */
+    uint32_t options : 8;     /* as in SUBSCRIBE, or OPTIONS_UNKNOWN */
+};
+
+struct client_key {
+    const char *id;
+    uint32_t hash; /* the broker's */
+};
+
+/* `client` must be registered (docs/broker.md, F41). */
+static inline struct client_key client_key_of(const struct mosquitto *client) {
+    return (struct client_key){mosquitto_client_id(client), mosquitto_client_id_hashv(client)};
+}
+
+/* Empty when zeroed. */
+struct unfiltered {
+    struct unfiltered_client **buckets;
+    size_t n_buckets; /* 0 or a power of two */
+    size_t n_clients;
+    uint64_t key[2];
+    bool is_incomplete; /* memory has run out, or the restored subscriptions could not be listed */
+};
+
+void unfiltered_deinit(struct unfiltered *unfiltered);
+
+/* Add a subscription, or change its options. `plain`: see subscription_text.h. Without memory, this sets is_incomplete. */
+void unfiltered_add(struct unfiltered *unfiltered, struct client_key client, const char *plain, uint8_t options,
+                    uint32_t identifier);
+
+void unfiltered_remove(struct unfiltered *unfiltered, struct client_key client, const char *plain);
+
+/* The client's session has ended, or is a new one. */
+void unfiltered_forget(struct unfiltered *unfiltered, struct client_key client);
+
+/* NULL: the client has none. The result is valid until the next change. */
+const struct unfiltered_subscription *unfiltered_find(const struct unfiltered *unfiltered, struct client_key client,
+                                                      const char *plain);
+
+size_t unfiltered_count(const struct unfiltered *unfiltered, struct client_key client);
+
+/* If the client has a subscription with the hashes of `saved`, give it those options and that identifier. */
+void unfiltered_restore_options(struct unfiltered *unfiltered, struct client_key client,
+                                const struct unfiltered_subscription *saved);
+
+/* `rank` is as from subscription_rank. */
+typedef void unfiltered_visit_fn(void *user, const struct unfiltered_subscription *subscription, uint64_t rank);
+
+/* Visit all subscriptions of a client, each with the rank 0. */
+void unfiltered_visit(const struct unfiltered *unfiltered, struct client_key client, unfiltered_visit_fn *visit,
+                      void *user);
+
+/* Visit those that match `topic`. The work is limited, so this can miss some if they have + on more than eight levels. */
+void unfiltered_visit_matching(const struct unfiltered *unfiltered, struct client_key client, const char *topic,
+                               unfiltered_visit_fn *visit, void *user);
+
+#endif
