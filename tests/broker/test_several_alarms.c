@@ -85,6 +85,18 @@ static void test_three_alarms_across_two_restarts(void) {
     check_three_alarms(stop_and_start);
 }
 
+static void test_three_alarms_with_prefixes(void) {
+    begin_with_reader();
+    subscribe_as_printed("prefixed-alarms");
+    report("zigbee2mqtt/cellar", HEALTHY);
+    report("zigbee2mqtt/cellar", LOW);
+    CHECK_ALARMS("2@?becomes&.battery<20/zigbee2mqtt/cellar");
+    report("zigbee2mqtt/cellar", LOW_AND_WET);
+    CHECK_ALARMS("3@?becomes&.water_leak=true/zigbee2mqtt/cellar");
+    pass_at_once(WATCHDOG_S + 10);
+    CHECK_ALARMS("1@?silent:2h/zigbee2mqtt/cellar");
+}
+
 static void test_three_alarms_across_a_crash(void) {
     begin_with_reader();
     subscribe_as_printed("several-alarms");
@@ -153,6 +165,7 @@ static void test_the_door_ends_closed_for_a_client_that_was_away(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_three_alarms_across_two_restarts),
+        TEST(test_three_alarms_with_prefixes),
         TEST(test_three_alarms_across_a_crash),
         TEST(test_the_spelling_for_node_red),
         TEST(test_it_replaces_an_unfiltered_subscription),
