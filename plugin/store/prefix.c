@@ -55,6 +55,10 @@ void prefix_unref(struct prefix *prefix) {
     }
 }
 
+bool prefix_fits(const struct prefix *prefix, const char *topic) {
+    return prefix == NULL || prefix->bytes + strlen(topic) <= UINT16_MAX;
+}
+
 bool prefix_equal(const struct prefix *a, const struct prefix *b) {
     return a == b || (a != NULL && b != NULL && a->tag == b->tag && strcmp(a->text, b->text) == 0);
 }
