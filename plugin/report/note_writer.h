@@ -15,7 +15,7 @@ enum { NOTE_BYTES = 768, NOTE_FOR_BOTH = NOTE_FOR_CLIENT | NOTE_FOR_OPERATOR };
 struct note_writer {
     struct note_queue *queue;
     const char *client_id;
-    const char *entry; /* topic?expression. NULL: out of memory; notes are only counted */
+    const char *entry; /* the subscription string. NULL: out of memory; notes are only counted */
     char *own_entry;   /* the same, if note_writer_open has made it */
     unsigned audience; /* sum of enum note_audience */
     unsigned n;        /* notes so far */
@@ -28,6 +28,9 @@ void note_writer_close(struct note_writer *writer);
 
 /* Add a note. This is the callback for functions that write notes: `user` is a struct note_writer. */
 void note_writer_add(void *user, const char *text, size_t bytes);
+
+/* The same for notes that may advise a filter. It is written so that it can replace the one in the entry. */
+void note_writer_advise(void *user, const char *text, size_t bytes);
 
 __attribute__((format(printf, 2, 3))) void note_writer_printf(struct note_writer *writer, const char *format, ...);
 
