@@ -83,6 +83,18 @@ static void test_the_expression_in_the_share_name(void) {
     await_line("match t/1 wanted");
 }
 
+/* Its own check must read the topic without the prefix. */
+static void test_a_filter_that_comes_first(void) {
+    for (int plain = 0; plain < 2; plain++) {
+        struct broker *broker = broker_start("%s", plain ? "" : "plugin " TEST_PLUGIN "\n");
+        struct client *writer = client_open(broker, "writer");
+        start_consumer(broker, "?location=roomA&$topic[0]=t/t/#", plain);
+        await_line("subscribed");
+        publish(writer, "wanted", "roomA");
+        CHECK(strcmp(program_read_line(consumer), "match t/1 wanted") == 0, "plain: %d", plain);
+    }
+}
+
 static void test_all_that_a_message_carries_is_read(void) {
     struct broker *broker = broker_start("%s", "");
     struct client *writer = client_open(broker, "writer");
@@ -118,6 +130,7 @@ int main(int argc, char **argv) {
         TEST(test_a_retained_message_is_judged_again),
         TEST(test_a_broker_without_the_plugin_is_filtered_too),
         TEST(test_the_expression_in_the_share_name),
+        TEST(test_a_filter_that_comes_first),
         TEST(test_all_that_a_message_carries_is_read),
         TEST(test_a_refused_filter_ends_it),
     };

@@ -14,10 +14,14 @@ from stage import ROOT
 PYTHONS = [sys.executable, ROOT / '.deps/paho/bin/python']
 
 
-def start_program(broker, python):
+def start_program(broker, python, changes=()):
     skip_without(str(python))
+    code = manual.example('prefix-python')
+    for old, new in [('1883', str(broker.port)), *changes]:
+        assert old in code
+        code = code.replace(old, new)
     path = broker.folder / 'callbacks.py'
-    path.write_text(manual.example('prefix-python').replace('1883', str(broker.port)))
+    path.write_text(code)
     program = Program(python, '-u', path)
     program.start()
     broker.log.await_line('Sending SUBACK to callbacks')
@@ -56,6 +60,30 @@ def test_messages_that_were_queued_across_a_restart_reach_their_callbacks(python
     broker.publish(*PAYLOADS, topic=TOPIC)
     program.start()
     assert by_callback(program.calls(broker)) == by_callback(CALLS * 2)
+
+
+def test_a_callback_for_all_topics_also_gets_the_messages_with_a_prefix():
+    broker = start_broker()
+    program = start_program(broker, sys.executable, [('"sensor/+/temperature": on_any', '"#": on_any')])
+    broker.publish('{"value":30}', topic=TOPIC)
+    program.calls(broker)
+    topics = sorted(line.split()[1] for line in program.log.having('{"value":30}') if line.startswith('any'))
+    assert topics == [f'?.value>25/{TOPIC}', TOPIC]
+
+
+def test_the_callback_of_a_shared_subscription_is_added_without_its_group():
+    broker = start_broker()
+    program = start_program(
+        broker,
+        sys.executable,
+        [
+            ('(subscription, 1)', '("$share/workers/" + subscription, 1)'),
+            ('    "?.value<10/sensor/+/temperature": on_cold,\n', ''),
+            ('"sensor/+/temperature": on_any', '"sensor/end/+": on_any'),
+        ],
+    )
+    broker.publish(*PAYLOADS, topic=TOPIC)
+    assert program.calls(broker) == [f'hot {TOPIC} {{"value":30}}']
 
 
 def arrivals(broker, subscription, messages):
