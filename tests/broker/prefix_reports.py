@@ -157,6 +157,21 @@ def test_an_escaped_wildcard_gets_a_note(broker):
     assert subscription == '?.v>1/home/%23' and 'write # for %23' in text
 
 
+@pytest.mark.parametrize('others', [[], ['t']], ids=['alone', 'beside_a_plain_one'])
+def test_a_lost_watchdog_is_counted_and_named_as_it_was_written(broker, others):
+    broker.lines += 'persistence true\n'
+    broker.stop()
+    broker.start()
+    reader_of(broker, *others).subscribe('?silent:1h/t', 1)
+    broker.publish('1', topic='t')
+    broker.stop()
+    (broker.folder / 'mosquitto.db').unlink()
+    broker.start()
+    assert "such as '?silent:1h/t' of client reader" in broker.log.await_line(' watchdogs and ')
+    broker.client.subscribe(f'{CONTROL}/response')
+    assert ask(broker, 'getStats')['alarms']['lostAtStart'] == 1
+
+
 @pytest.mark.parametrize('topic', ['$SYS/x', 'what%3F'])
 def test_no_prefix_is_advised_where_two_cannot_be_had(broker, topic):
     reader_of(broker, f'{topic}?.a=1', f'{topic}?.b=1')
