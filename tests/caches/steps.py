@@ -59,10 +59,12 @@ TOPICS = ['t/a/1', 't/a/2', 't/b/1', 't/j/1', 't/j/2']
 TOPIC_FILTERS = [
     't/#', 't/a/#', 't/a/1', 't/+/1', 't/+/+', 't/b/1', 't/j/+', '#', '+/a/1', '+/+/1', 't/a/1/#', 't/j/1', '+/+/+', 't/b/#',
 ]
-FILTERS = [
+STATELESS = [
     'get:.v', 'get:.', 'get:.s', 'get:.d', 'get:.v,.e', 'get:k', 'get:k,.v', 'get:$topic,.v', 'get:$payload', 'get:.l[n:a].v',
     '.v>1', '.v=1', '.v=3', '.s=a', '.e=B', '.d=7', 'k=c1', 'k=c2', '.l[1].v=2', 'sql:.v IS NULL',
-    "sql:ANY(.l[*].n = 'a' AND .l[*].v > 1)", "sql:AGE(.at) < 60 OR .v = 0",
+    "sql:ANY(.l[*].n = 'a' AND .l[*].v > 1)", 'sql:AGE(.at) < 60 OR .v = 0',
+]
+REMEMBERING = [
     'changed', 'changed:.v', 'changed:.pad', 'changed:.v&by:2', 'changed&get:.v', 'changed&except:.pad', 'changed&except:.v',
     'every:5s', 'every:5s&get:.v', 'every:5s&get:.', 'every:5s&unless:.e', 'every:5s&partial', 'every:5s&mean:.v',
     'every:5s&max:.v&get:.v', 'every:5s&only:.v', 'every:5s&per:.s', 'spike:.v:1', 'spike:.v:1&every:5s&mean:.v',
@@ -97,10 +99,12 @@ def draw_sparkplug(r):
     return f'spBv1.0/g/{verb}/n/{device}', b''.join(metrics), [], False, 1
 
 
-def spell(r, topic_filter, text):
-    if r.random() < 0.25:
-        return f'?{text}/{topic_filter}'
+def as_suffix(topic_filter, text):
     return topic_filter.replace('#', '%23').replace('+', '%2B') + '?' + text
+
+
+def spell(r, topic_filter, text):
+    return f'?{text}/{topic_filter}' if r.random() < 0.25 else as_suffix(topic_filter, text)
 
 
 class History:
@@ -109,8 +113,14 @@ class History:
     def __init__(self, seed):
         self.r = r = Random(seed)
         self.payloads = BROKEN + [payload for _ in range(7) for payload in draw_payloads(r)]
-        self.filters = r.sample(FILTERS, r.choice([3, 6, len(FILTERS)])) + ['get:.v']
+        self.stateless = r.sample(STATELESS, r.choice([2, 4, len(STATELESS)])) + ['get:.v']
+        self.filters = self.stateless + r.sample(REMEMBERING, r.choice([2, 4, len(REMEMBERING)]))
         self.last = self.new_message()
+
+    def filter_for(self, client):
+        """c0 has many overlapping subscriptions. If these remembered, the broker's reuse of addresses could decide
+        whether a copy in doubt is repeated, and two runs of one build would differ."""
+        return self.r.choice(self.stateless if client == 'c0' else self.filters)
 
     def new_message(self):
         r = self.r
@@ -135,9 +145,18 @@ class History:
     def subscribe(self):
         r = self.r
         client, topic_filter = r.choice(CLIENTS), r.choice(TOPIC_FILTERS)
-        group = f'$share/{client}/' * (r.random() < 0.12)  # with several members, the turns would be random
-        text = spell(r, topic_filter, r.choice(self.filters)) if r.random() < 0.85 else topic_filter
+        group = f'$share/{client}/' * (r.random() < 0.12)
+        text = spell(r, topic_filter, self.filter_for(client)) if r.random() < 0.85 else topic_filter
         return 'subscribe', client, group + text, r.choice([0, 1, 1, 9])
+
+    def change_the_get(self):
+        """Only a client with more than eight filters has its choice of get: cached. The exact topic wins that choice."""
+        r = self.r
+        topic, again = self.last[0], ('publish', [self.last])
+        for topic_filter in r.sample(TOPIC_FILTERS, 10):
+            yield 'subscribe', 'c0', as_suffix(topic_filter, self.filter_for('c0')), 1
+        yield from (again, ('subscribe', 'c0', as_suffix(topic, r.choice(STATELESS[:4])), 1), again)
+        yield from (('kick_in_delivery', 'c0', topic), ('publish', [self.last] * 2))
 
     def step(self):
         r = self.r
@@ -158,11 +177,13 @@ class History:
     def steps(self, n):
         r = self.r
         yield self.configure()
-        for topic_filter in r.sample(TOPIC_FILTERS, r.choice([8, 9, 11])):  # only above eight is the get: cached
-            yield 'subscribe', 'c0', spell(r, topic_filter, r.choice(self.filters)), 1
         crowded = r.choice(self.filters)
-        for client in CLIENTS:
+        for client in CLIENTS[1:]:
             yield 'subscribe', client, spell(r, 'spBv1.0/#', r.choice(METRIC_FILTERS)), 1
             yield 'subscribe', client, spell(r, '+/+/#', r.choice([crowded, 'every:5s', '.v=1', '.v=3'])), 1
-        for _ in range(n):
+        for client in 'c1', 'c2':  # one of the rules divides this group
+            yield 'subscribe', client, '$share/pair/t/%23?sql:TRUE', 1
+        for number in range(n):
+            if number % 40 == 0:
+                yield from self.change_the_get()
             yield self.step()

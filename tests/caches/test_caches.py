@@ -6,6 +6,7 @@ import json
 import os
 import random
 import signal
+from collections import Counter
 
 import mqtt
 import pytest
@@ -50,29 +51,34 @@ class Site:
     def command(self, text):
         self.device.ping(mqtt.publication('$CONTROL/test/v1', text.encode()))
 
-    def received(self, name):
-        """The plugin disconnects a client if rules have denied a part of its queue, so it may have to return."""
-        messages = []
-        for is_last_try in False, False, True:
-            try:
-                self.clients[name].ping()
-                self.clients[name].ping()
-                messages += self.clients[name].take(set())
-                self.clients[name].ping()
-                break
-            except ConnectionError:
-                if is_last_try:
-                    raise
-                self.clients[name] = self.connect(name)
-        return sorted((m.topic, m.payload, m.retain, m.qos) for m in messages)
+    def take(self, name):
+        """A kick disconnects a client, and so does the plugin if rules have denied a part of its queue. It returns."""
+        try:
+            self.clients[name].ping()
+        except ConnectionError:
+            self.clients[name] = self.connect(name)
+            self.let_the_broker_work()
+            return self.take(name)
+        messages = self.clients[name].take(set())
+        self.clients[name].ping()
+        return messages
 
-    def play(self, step):
-        """Returns what each connected client has received."""
-        getattr(self, step[0])(*step[1:])
-        for _ in range(4):
+    def let_the_broker_work(self):
+        for _ in range(4):  # each is a turn of its loop
             self.device.ping()
         self.device.inbox.clear()
-        return {name: self.received(name) for name in sorted(self.clients)}
+
+    def take_all(self):
+        self.let_the_broker_work()
+        return [(name, m.topic, m.payload, m.retain, m.qos) for name in sorted(self.clients) for m in self.take(name)]
+
+    def play(self, step):
+        """Counts the copies that connected clients receive, until the broker has no more to send."""
+        getattr(self, step[0])(*step[1:])
+        copies = Counter(self.take_all())
+        while more := self.take_all():
+            copies.update(more)
+        return copies
 
     def configure(self, schema, config):
         (self.broker.folder / 'x.desc').write_bytes(compiled(schema))
@@ -125,6 +131,10 @@ class Site:
         self.start(list(self.clients))
 
 
+def describe(surplus, missing):
+    return f'surplus {surplus!r:.500}, missing {missing!r:.500}'
+
+
 @pytest.mark.parametrize('seed', range(SEED, SEED + N_HISTORIES))
 def test_caches_change_no_delivery(seed):
     n_copies = 0
@@ -133,7 +143,7 @@ def test_caches_change_no_delivery(seed):
         contextlib.closing(Site(os.environ['TEST_WITHOUT_CACHES'])) as uncached,
     ):
         for number, step in enumerate(History(seed).steps(N_STEPS)):
-            received = cached.play(step)
-            assert received == uncached.play(step), f'step {number}: {step!r:.300}'
-            n_copies += sum(map(len, received.values()))
+            copies, right = cached.play(step), uncached.play(step)
+            assert copies == right, f'step {number}, {step!r:.300}: {describe(copies - right, right - copies)}'
+            n_copies += copies.total()
     assert n_copies > 0
