@@ -103,7 +103,7 @@ def finish() -> None:
 def choose_target(name: str) -> None:
     """Show the tab that has this snippet, even if the snippets are closed."""
     if name != 'Subscription':
-        tab = 'Home Assistant' if name == 'Default filter' or name[0].isdigit() else name
+        tab = 'Home Assistant' if name in ('Default filter', 'Trigger or entity') or name[0].isdigit() else name
         browser.wait(f"""(tab => (tab?.click(), tab))(document.querySelector('#targets [name="{tab}"]'))""")
 
 

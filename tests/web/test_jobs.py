@@ -341,9 +341,7 @@ def test_ten_jobs_in_one_visit() -> None:
     says('[data-name="1. Bridge"]', 'topic zigbee2mqtt/freezer in 1')
     choose_target('Node-RED')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
-    assert (
-        snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer'
-    ), 'a crash could lose an alarm with a share name'
+    assert snippet('Node-RED') == '?becomes&.temperature>-15.5/zigbee2mqtt/freezer'
 
 
 # ---- radio sensors. The field names are those in the documentation of each project ----

@@ -19,6 +19,7 @@ from page import (
     browser,
     check_accessibility,
     choose_target,
+    copy,
     has_value,
     open_page,
     open_snippets,
@@ -272,11 +273,39 @@ def test_says_what_a_target_cannot_do():
         ('Home Assistant', '$share/g/t', '.v>1', 'cannot have a default filter'),
         ('Home Assistant', 't', '', 'nothing to set up'),
         ('Node-RED', 'what?', '.v>1', 'would not recognize these topics'),
+        ('Node-RED', 't', '.id=a{2}', 'Write { as %7B'),
         ('Telegraf', 'what?', '.v>1', 'would not recognize these topics'),
     ):
         offer(topic, filter)
         choose_target(target)
         says('#uses', text)
+
+
+def test_programs_with_the_filter_first():
+    broker = start()
+    open_page(broker.address + '#topic=a/%23&filter=.unit=m/s&first=true')
+    says('#result', '?.unit=m%2Fs/a/#')
+    assert json.loads(snippet('Trigger or entity')) == '?.unit=m%2Fs/a/#'
+    programs = [Program([*interpreter, snippet(name)]) for name, interpreter in INSTALLED]
+    await_filters(broker, len(programs))
+    Client(broker).publish([('a/b', '{"unit":"m/s"}')])
+    for program in programs:
+        program.prints(re.escape('?.unit=m%2Fs/a/b {"unit":"m/s"}'))
+
+
+def test_only_a_copy_with_the_filter_last_is_replaced():
+    open_page(start().address)
+    open_snippets()
+    offer('t', '.v>1')
+    copy('Node-RED')
+    offer('t', '.v>2')
+    assert browser.text('#replaces') == ''
+    copy('Python')
+    offer('t', '.v>3')
+    says('#replaces', 'would replace t?.v>2, which you copied before. To have both, choose "Filter first".')
+    browser.click('#filter-first')
+    says('#result', '?.v>3/t')
+    assert browser.text('#replaces') == ''
 
 
 def test_one_target_at_a_time():

@@ -26,27 +26,55 @@ function escapeTopic(topic) {
 const escapeFilter = (filter) =>
     [...filter].map((c) => (c == '+' || c == '#' ? ESCAPES[c] : c.replace(/[\t-\r]/, ' ')));
 
+/**
+ * The same for a filter that comes first, where a slash would end it.
+ * @param {string} filter
+ */
+function escapePrefix(filter) {
+    const characters = [...filter];
+    const sqlAt = [...filter.replace(/(^|&)\s*sql:.*/is, '')].length;
+    return escapeFilter(filter).map((piece, i) => {
+        /* In SQL, a typed %2F is not an escape, so it must not become a slash. */
+        const looksLikeSlash = i >= sqlAt && /^%2f$/i.test(characters.slice(i, i + 3).join(''));
+        return looksLikeSlash ? '%25' : piece.replace('/', '%2F');
+    });
+}
+
 /** @typedef {ReturnType<typeof subscriptionOf>} Subscription */
 
 /**
- * `pieces` has one item for each typed character: how it is written in the subscription string `text`.
+ * `pieces` has one item for each typed character: how it is written in the subscription string `text`. Those of the
+ * filter begin at `filterAt`.
  * @param {string} topic
  * @param {string} filter
+ * @param {boolean} [wantsFirst] write ?filter/topic, not topic?filter
  */
-function subscriptionOf(topic, filter) {
+function subscriptionOf(topic, filter, wantsFirst = false) {
     const isPlain = filter.trim() == '';
+    const isFirst = wantsFirst && !isPlain;
     const escaped = isPlain ? [openFilter] : escapeFilter(filter);
-    const pieces = [...escapeTopic(topic), '?', ...escaped];
-    return {topic, filter, isPlain, pieces, expression: escaped.join(''), text: pieces.join('')};
+    const before = isFirst ? [...groupOf(topic)] : escapeTopic(topic);
+    const after = isFirst ? [...escapePrefix(filter), '/', ...withoutGroup(topic)] : escaped;
+    const pieces = [...before, '?', ...after];
+    const filterAt = before.length + 1;
+    return {topic, filter, isPlain, isFirst, pieces, filterAt, expression: escaped.join(''), text: pieces.join('')};
 }
+
+/** @typedef {[topic: string, filter: string, isFirst: boolean]} Split */
+
+/** Whether a text begins like [$share/group/]?filter/topic. @param {string} text */
+const beginsWithFilter = (text) => withoutGroup(text).startsWith('?');
 
 /**
  * @param {string} text
- * @returns {[topic: string, filter: string] | undefined} undefined: there is no filter, or it is in the share name
+ * @returns {Split | undefined} undefined: there is no filter, or it is in the share name
  */
 function splitSubscription(text) {
-    const [, topic, filter] = /^(?!\$share\/[^/]*\?)([^?]*)\?(.*)$/s.exec(text) ?? [];
-    return topic === undefined ? undefined : [topic.replace(/%(23|2b|3f|25)/gi, decodeURIComponent), filter];
+    if (/^\$share\/[^/]*\?/.test(text)) return undefined;
+    const [, first, rest] = /^\?([^/]*)\/(.*)$/s.exec(withoutGroup(text)) ?? [];
+    if (first !== undefined) return [groupOf(text) + rest, first.replace(/%2f/gi, '/'), true];
+    const [, topic, filter] = /^([^?]*)\?(.*)$/s.exec(text) ?? [];
+    return topic === undefined ? undefined : [topic.replace(/%(23|2b|3f|25)/gi, decodeURIComponent), filter, false];
 }
 
 /** Rewrite $share/?filter/topic as topic?filter. @param {string} text */
@@ -55,20 +83,20 @@ function withFilterAtEnd(text) {
     return topic === undefined ? text : `${group && `$share/${group}/`}${topic}?${filter.replace(/%2f/gi, '/')}`;
 }
 
+/** The string for clients that compare each message's topic with it. @param {Subscription} subscription */
+const withFilterFirst = ({topic, filter, isPlain}) => (isPlain ? topic : subscriptionOf(topic, filter, true).text);
+
 /**
- * Write topic?filter as $share/group?filter/topic.
- * @param {Subscription} subscription
- * @param {string} group for a subscription that has none
+ * The topic filter of a client's subscription. If its filter comes first, it is the whole string as the client wrote it.
+ * @param {Listed} subscription
  */
-function withFilterInFront({topic, expression}, group) {
-    const [, ownGroup = group] = /^\$share\/([^/]*)\//.exec(topic) ?? [];
-    /* In SQL, %2F is not an escape, so it must not become a slash. */
-    const kept = expression.replace(/(^|&)\s*sql:.*/is, (sql) => sql.replace(/%(?=2f)/gi, '%25'));
-    return `$share/${ownGroup}?${kept.replaceAll('/', '%2F')}/${withoutGroup(topic).replace(/^#$/, '+/#')}`;
-}
+const writtenTopic = ({topic, prefix = ''}) => groupOf(topic) + prefix + withoutGroup(topic);
+
+/** "$share/<group>/", or ''. @param {string} topicFilter */
+const groupOf = (topicFilter) => /^\$share\/[^/]*\//.exec(topicFilter)?.[0] ?? '';
 
 /** @param {string} topicFilter */
-const withoutGroup = (topicFilter) => topicFilter.replace(/^\$share\/[^/]*\//, '');
+const withoutGroup = (topicFilter) => topicFilter.slice(groupOf(topicFilter).length);
 
 /** @param {string} topicFilter */
 const isShared = (topicFilter) => topicFilter != withoutGroup(topicFilter);
@@ -80,9 +108,21 @@ const readableFilter = (expression) => expression.replace(/^((?:(?!sql:|tag:)[^&
  * A link that tries a filter.
  * @param {string} topic
  * @param {string} filter
+ * @param {boolean} [isFirst]
  * @param {string} [client]
  */
-const addressOf = (topic, filter, client) => '#' + new URLSearchParams({topic, filter, ...(client && {client})});
+const addressOf = (topic, filter, isFirst, client) =>
+    '#' + new URLSearchParams({topic, filter, ...(isFirst && {first: 'true'}), ...(client && {client})});
+
+/**
+ * A link that tries a client's subscription, in the client's spelling.
+ * @param {Listed} subscription
+ * @param {string} [client]
+ */
+function addressOfListed({topic, expression, prefix}, client) {
+    const [, filter = readableFilter(expression)] = splitSubscription(prefix ?? '') ?? [];
+    return addressOf(topic, filter, prefix !== undefined, client);
+}
 
 /**
  * The API locates an error in bytes. Returns the index of its first piece, and of the one after its last.

@@ -14,6 +14,7 @@ const TARGETS = {
     'Home Assistant': homeAssistantRows,
 };
 const TARGET_NAMES = Object.keys(TARGETS);
+const ALWAYS_FILTER_FIRST = ['Node-RED', 'Telegraf', 'Trigger or entity']; /* names of rows */
 const TARGET_KEY = 'snippet target';
 
 let chosenTarget = TARGET_NAMES.find((name) => name == storage('localStorage')?.getItem(TARGET_KEY)) ?? TARGET_NAMES[0];
@@ -86,21 +87,18 @@ const copiedBefore = [];
  */
 function showReplaced(subscription) {
     const isReplaced = (/** @type {Subscription} */ {topic, text}) =>
-        subscription?.isPlain == false && topic == subscription.topic && text != subscription.text;
+        subscription?.isPlain == false &&
+        !subscription.isFirst &&
+        topic == subscription.topic &&
+        text != subscription.text;
     const earlier = copiedBefore.filter(isReplaced).at(-1);
     $('replaces').hidden = !earlier;
     if (!earlier) return;
-    const link = make(
-        'a',
-        {href: 'manual.html#recipes.md#several-alarms-on-one-connection', target: 'manual'},
-        'How to have both',
-    );
     show(
         $('replaces'),
         'On one connection, this would replace ',
         make('code', earlier.isPlain ? earlier.topic : earlier.text),
-        ', which you copied before. ',
-        link,
+        ', which you copied before. To have both, choose "Filter first".',
     );
 }
 
@@ -133,7 +131,9 @@ $('result').onclick = $('uses').onclick = ({target}) => {
     if (!(target instanceof HTMLButtonElement && target.previousSibling)) return;
     copied = target.previousSibling.textContent ?? '';
     copy(target, copied);
-    /* A subscription with a share name of its own replaces no other. */
-    if (offered && !copied.startsWith('$share/node-')) copiedBefore.push(offered);
+    /* A subscription whose filter comes first is not replaced by another filter. */
+    const row = target.closest('div')?.dataset.name ?? '';
+    if (offered && (offered.isPlain || !(offered.isFirst || ALWAYS_FILTER_FIRST.includes(row))))
+        copiedBefore.push(offered);
     refresh();
 };
