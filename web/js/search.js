@@ -15,7 +15,8 @@
  * @property {number} weight by which its points are multiplied
  */
 
-/** @typedef {{section: Section, labels: string[][], page: string[], counts: Map<string, number>, length: number}} IndexEntry */
+/** @typedef {{stems: string[], points: number}} Label a keyword, a heading, or one thing that a heading lists */
+/** @typedef {{section: Section, labels: Label[], page: string[], counts: Map<string, number>, length: number}} IndexEntry */
 /** @typedef {{stem: string, weight: number}} Reading what a word of the query can mean */
 
 /* ---- words ---- */
@@ -77,8 +78,8 @@ const pairsIn = (stems) => stems.slice(1).map((stem, i) => `${stems[i]} ${stem}`
 
 /* ---- ranking ---- */
 
-/* The points for a word in a heading or keyword are 1. */
-const POINTS = {page: 0.3, text: 0.6, pair: 0.4};
+/* What a word gets in each place. Keywords beat headings, because many pages have a heading such as "Limits". */
+const POINTS = {keyword: 1, heading: 0.85, page: 0.3, text: 0.6, pair: 0.4};
 /* How much another word counts in place of the typed one. */
 const LIKENESS = {synonym: 0.7, completion: 0.6};
 
@@ -106,10 +107,14 @@ class SearchIndex {
      * @returns {IndexEntry}
      */
     entryFor(section) {
-        const labels = [section.title, ...section.keywords].map((label) => this.learnStems(label));
+        const label = (/** @type {string} */ words, /** @type {number} */ points) => ({stems: this.learnStems(words), points});
+        const labels = [
+            ...section.title.split(/[,:] | and /).map((part) => label(part, POINTS.heading)),
+            ...section.keywords.map((keyword) => label(keyword, POINTS.keyword)),
+        ];
         const text = this.learnStems(section.text);
         const counts = new Map();
-        for (const stems of [text, ...labels])
+        for (const stems of [text, ...labels.map(({stems}) => stems)])
             for (const stem of [...stems, ...pairsIn(stems)]) counts.set(stem, (counts.get(stem) ?? 0) + 1);
         return {section, labels, page: this.learnStems(section.page), counts, length: text.length};
     }
@@ -161,10 +166,9 @@ class SearchIndex {
      * @param {Set<string>} asked the stems of all readings
      */
     pointsFor(entry, stem, asked) {
-        const shares = entry.labels
-            .filter((label) => label.includes(stem))
-            .map((label) => label.filter((word) => asked.has(word)).length / label.length);
-        const inLabel = Math.max(0, ...shares.map((share) => 0.3 + 0.7 * share));
+        const shareAsked = (/** @type {string[]} */ stems) => stems.filter((word) => asked.has(word)).length / stems.length;
+        const labels = entry.labels.filter(({stems}) => stems.includes(stem));
+        const inLabel = Math.max(0, ...labels.map(({stems, points}) => points * (0.3 + 0.7 * shareAsked(stems))));
         return inLabel + POINTS.page * Number(entry.page.includes(stem)) + POINTS.text * this.frequencyIn(entry, stem);
     }
 
