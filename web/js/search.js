@@ -107,7 +107,10 @@ class SearchIndex {
      * @returns {IndexEntry}
      */
     entryFor(section) {
-        const label = (/** @type {string} */ words, /** @type {number} */ points) => ({stems: this.learnStems(words), points});
+        const label = (/** @type {string} */ words, /** @type {number} */ points) => ({
+            stems: this.learnStems(words),
+            points,
+        });
         const labels = [
             ...section.title.split(/[,:] | and /).map((part) => label(part, POINTS.heading)),
             ...section.keywords.map((keyword) => label(keyword, POINTS.keyword)),
@@ -166,7 +169,8 @@ class SearchIndex {
      * @param {Set<string>} asked the stems of all readings
      */
     pointsFor(entry, stem, asked) {
-        const shareAsked = (/** @type {string[]} */ stems) => stems.filter((word) => asked.has(word)).length / stems.length;
+        const shareAsked = (/** @type {string[]} */ stems) =>
+            stems.filter((word) => asked.has(word)).length / stems.length;
         const labels = entry.labels.filter(({stems}) => stems.includes(stem));
         const inLabel = Math.max(0, ...labels.map(({stems, points}) => points * (0.3 + 0.7 * shareAsked(stems))));
         return inLabel + POINTS.page * Number(entry.page.includes(stem)) + POINTS.text * this.frequencyIn(entry, stem);
