@@ -13,7 +13,7 @@ import pytest
 from connection import Connection
 from process import Broker
 from proto_wire import compiled
-from steps import CLIENTS, MAX_PAYLOAD_BYTES, History
+from steps import CLIENTS, MAX_PAYLOAD_BYTES, TOPICS, History
 
 IS_LONG = bool(os.environ.get('TEST_LONG'))
 SEED = int(os.environ.get('TEST_SEED', random.randrange(10**9) if IS_LONG else 1))
@@ -45,7 +45,8 @@ class Site:
     def start(self, names):
         self.broker.start()
         self.device = self.connect('device')
-        self.device.subscribe('t/#')  # kick_in_delivery counts its messages
+        for topic in TOPICS:
+            self.device.subscribe(topic + '/#')  # the broker serves these first, and kick_in_delivery waits for them
         self.clients = {name: self.connect(name) for name in names}
 
     def command(self, text):
