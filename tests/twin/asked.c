@@ -20,6 +20,13 @@ static void remove_filter_number(char *topic) {
     }
 }
 
+/* It also has another topic filter for each prefix. */
+static void remove_twin_root(char *topic) {
+    if (has(PREFIXES) && strspn(topic, "r+/") >= strlen(ROOT)) {
+        write_twin_root(topic, NO_FILTER);
+    }
+}
+
 static void add(json_t *names, const char *first, const char *second) {
     char name[2 * LINE_BYTES];
     snprintf(name, sizeof name, "%s %s", first, second);
@@ -38,6 +45,7 @@ static json_t *read_names(enum side side) {
     while (fscanf(file, "%15s %255[^\t] %255[^\t] %1023[^\n]", access, client, user, topic) == 4) {
         if (side == PLAIN) {
             remove_filter_number(topic);
+            remove_twin_root(topic);
         }
         add(names, client, user);
         add(names, access, topic);

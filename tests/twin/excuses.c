@@ -143,6 +143,57 @@ static void group_without_rules(void) {
     PUBLISH("a/b", .k = 1);
 }
 
+/* ---- prefixes -------------------------------------------------------------------------------------------------- */
+
+/* After a crash, the plugin guesses the prefix of each queued copy. It never takes one whose filter excludes the message. */
+static void guessed_prefix(void) {
+    SUBSCRIBE(READER, ROOT "a/+", .qos = 1);
+    unsigned ended = SUBSCRIBE(READER, ROOT "a/b", .filter = K_IS_1, .has_prefix = true, .qos = 1);
+    STEP(do_deafen(READER));
+    PUBLISH(ROOT "a/b", .qos = 1, .k = 1);
+    script_unsubscribe(ended);
+    STEP(do_save(0));
+    script_restart(true, NULL);
+}
+
+/* A crash brings back the topic filters that mosquitto.db has. Each gets the prefixes that its client last had there. */
+static void unsaved_prefix(void) {
+    SUBSCRIBE(READER, ROOT "a/b", .qos = 1);
+    STEP(do_save(0));
+    SUBSCRIBE(READER, ROOT "a/b", .filter = K_IS_1, .has_prefix = true, .qos = 1);
+    script_restart(true, NULL);
+    PUBLISH(ROOT "a/b", .qos = 1, .k = 1);
+}
+
+/* persist-sqlite can bring back the subscriptions of a session that has ended. Of several on one topic filter, only one returns. */
+static void revived_prefix(void) {
+    SUBSCRIBE(READER, ROOT "a/b", .qos = 1);
+    SUBSCRIBE(READER, ROOT "a/b", .filter = K_IS_1, .has_prefix = true, .qos = 1);
+    script_restart(false, NULL);
+    STEP(script_connect(READER, &(struct wishes){.kept = false}));
+    STEP(script_connect(READER, &(struct wishes){.kept = true}));
+    script_restart(false, NULL);
+    PUBLISH(ROOT "a/b", .qos = 1, .k = 1);
+}
+
+/* Beside another subscription to its topic filter, No Local misses a message with QoS 2 if the client's first prefix comes
+ * between its PUBLISH and PUBREL. */
+static void own_message(void) {
+    SUBSCRIBE(WRITER, ROOT "a/b", .qos = 1);
+    script_hoard(&(struct twin_message){.topic = ROOT "a/b", .qos = 2, .k = 1});
+    SUBSCRIBE(WRITER, ROOT "a/b", .filter = K_IS_1, .has_prefix = true, .no_local = true);
+    STEP(play(WRITER, plan_release));
+}
+
+/* The broker does not tell the options of a restored subscription. Until the client repeats it, a first prefix on its topic
+ * filter is refused. */
+static void restored_collision(void) {
+    SUBSCRIBE(READER, ROOT "a/b", .qos = 1);
+    script_restart(false, NULL);
+    SUBSCRIBE(READER, ROOT "a/b", .filter = K_IS_1, .has_prefix = true);
+    PUBLISH(ROOT "a/b", .qos = 1, .k = 2);
+}
+
 /* ---- markers in doubt: here at every tenth message ------------------------------------------------------------- */
 
 enum { UNTIL_DOUBT = 10 };
@@ -153,6 +204,15 @@ static void leak_in_doubt(void) {
     SUBSCRIBE(READER, "a/+", .filter = K_IS_2);
     for (int i = 0; i < UNTIL_DOUBT; i++) {
         PUBLISH("a/b", .k = 2);
+    }
+}
+
+/* A copy gets the prefix of the first of those filters that holds. */
+static void prefix_in_doubt(void) {
+    SUBSCRIBE(READER, ROOT "a/b", .filter = K_IS_1, .has_prefix = true);
+    SUBSCRIBE(READER, ROOT "a/+", .qos = 0);
+    for (int i = 0; i < UNTIL_DOUBT; i++) {
+        PUBLISH(ROOT "a/b", .k = 1);
     }
 }
 
@@ -202,7 +262,7 @@ static void denied_member(void) {
 
 const struct excuse excuses[] = {
     {"old-subscription", 10, old_subscription, DATABASE},
-    {"newer-options", 50, newer_options, DATABASE},
+    {"newer-options", 100, newer_options, DATABASE},
     {"forgotten-filter", 350, forgotten_filter, SQLITE},
     {"forgotten-group", 80, forgotten_group, SQLITE},
     {"old-filter", 25, old_filter, SQLITE},
@@ -216,8 +276,14 @@ const struct excuse excuses[] = {
     {"filter-after-removal", 3, filter_after_removal, ADDS},
     {"hidden-group", 10, hidden_group, ADDS},
     {"group-without-rules", 3, group_without_rules, ADDS | RULES},
+    {"guessed-prefix", 10, guessed_prefix, PREFIXES | DATABASE},
+    {"unsaved-prefix", 100, unsaved_prefix, PREFIXES | DATABASE},
+    {"revived-prefix", 50, revived_prefix, PREFIXES | SQLITE},
+    {"own-message", 3, own_message, PREFIXES},
+    {"restored-collision", 10, restored_collision, PREFIXES | DATABASE},
     /* Repairs take a share of the real time, so in the mixes this count depends on the machine. */
     {"leak-in-doubt", 1500, leak_in_doubt, .in_doubt = true},
+    {"prefix-in-doubt", 500, prefix_in_doubt, PREFIXES, .in_doubt = true},
     {"loss-in-doubt", 3, loss_in_doubt, ADDS, .in_doubt = true},
     {"absent-member", 20, absent_member, TURNS, .in_doubt = true},
     {"denied-member", 3, denied_member, TURNS | ROLES, .in_doubt = true},

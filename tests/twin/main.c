@@ -58,6 +58,14 @@ static const struct mix mixes[] = {
     {"turns-defaults", TURNS | DEFAULTS | RETAINED | FILTERS_RETAINED | SESSIONS | WILLS},
     {"turns-few", TURNS | FEW_FILTERS | SHARES | SESSIONS | WILLS},
     {"turns-kicks", TURNS | KICKS | MQTT3 | RETAINED | SHARES | SESSIONS | WILLS},
+    {"prefix", PREFIXES | PUBLISHES | SHARES | SESSIONS | WILLS},
+    {"prefix-changed", PREFIXES | CHANGED | UPGRADE | SHARES | SESSIONS},
+    {"prefix-database", PREFIXES | DATABASE | SHARES | SESSIONS | WILLS},
+    {"prefix-sqlite", PREFIXES | EXPIRY | SQLITE | SHARES | SESSIONS | WILLS},
+    {"prefix-late", PREFIXES | LATE | DATABASE | SESSIONS},
+    {"prefix-kicks", PREFIXES | KICKS | SHARES | SESSIONS | WILLS},
+    {"prefix-roles", PREFIXES | ROLES | SHARES | SESSIONS},
+    {"prefix-turns", PREFIXES | TURNS | DEFAULTS | RETAINED | SHARES | SESSIONS | WILLS},
 };
 
 enum { MAX_KINDS = 32, MAX_EXCUSES = 32, ORDINARY_STEPS = 300, LONG_RUNS = 20, N_WORST = 2 };
@@ -182,6 +190,9 @@ static void forget_run(void) {
     run.n_subscriptions = 0;
     run.n_tokens = 0;
     run.time = 0;
+    run.started = 0;
+    run.crashed = 0;
+    run.saved = 0;
     run.step = 0;
     run.failed = false;
     run.kind = NULL;
@@ -305,6 +316,11 @@ static void close_run(void *unused) {
 
 static void print_counts(void) {
     test_note("%s: %zu messages, %zu copies", run.mix.name, run.published, run.copies);
+    if (has(PREFIXES)) {
+        test_note(
+            "%8zu  with a prefix, %zu of them beside another subscription to their topic filter",
+            run.prefixed, run.colliding);
+    }
     for (size_t i = 0; i < MAX_KINDS && kinds[i].kind != NULL; i++) {
         test_note("%8zu  %s (seed %" PRIu64 ")", kinds[i].n, kinds[i].kind, kinds[i].seed);
     }
@@ -333,6 +349,8 @@ static void open_run(const struct mix *mix) {
     memset(kinds, 0, sizeof kinds);
     memset(uses, 0, sizeof uses);
     run.copies = 0;
+    run.prefixed = 0;
+    run.colliding = 0;
     run.published = 0;
 }
 
@@ -354,10 +372,12 @@ static unsigned n_runs(void) {
 }
 
 static unsigned n_steps(void) {
-    return wanted.steps > 0                        ? wanted.steps
-           : test_long()                           ? 1000
-           : has(TURNS | CHANGED) && !run.in_doubt ? 800
-                                                   : ORDINARY_STEPS;
+    return wanted.steps > 0       ? wanted.steps
+           : test_long()          ? 1000
+           : run.in_doubt         ? ORDINARY_STEPS
+           : has(PREFIXES)        ? 500
+           : has(TURNS | CHANGED) ? 800
+                                  : ORDINARY_STEPS;
 }
 
 /* Long runs leave the two worst runs of a mix out of the totals, because one step can excuse all later messages. */
@@ -401,6 +421,9 @@ static void run_mix(const struct mix *mix) {
     }
     forget_logs();
     CHECK(good, "%s: %s", run.kind, run.error);
+    bool is_whole = good && run.plugin != NULL && wanted.steps == 0 && wanted.skip == NULL;
+    CHECK(!has(PREFIXES) || !is_whole || run.colliding > 0,
+          "no copy with a prefix was judged beside another subscription");
 }
 
 /* The cases are the mixes that are wanted, in the order of the table. */

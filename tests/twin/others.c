@@ -10,8 +10,7 @@
 /* The name that a subscription has for other plugins. */
 static void write_name(enum side side, const struct subscription *subscription,
                        char out[TEXT_BYTES]) {
-    write_subscription(side, subscription->group, subscription->topic,
-                       side == PLAIN ? subscription->filter : NO_FILTER, out);
+    write_subscription(side, subscription, side == PLAIN ? subscription->filter : NO_FILTER, out);
 }
 
 /* ---- kicks ----------------------------------------------------------------------------------------------------- */
@@ -26,6 +25,20 @@ static unsigned choose_any(void) {
     return chosen;
 }
 
+/* A denied topic filter ends the client's subscriptions to it, whatever their prefixes. Without the plugin they have other
+ * topic filters, and a kick denies only one. */
+static void remove_other_prefixes(unsigned denied) {
+    for (unsigned i = 1; i < run.n_subscriptions; i++) {
+        struct subscription *other = &run.subscriptions[i];
+        if (i != denied && other->gone == 0 && is_same_topic(other, &run.subscriptions[denied])) {
+            char name[TEXT_BYTES];
+            write_name(PLAIN, other, name);
+            command(PLAIN, "remove %s %s", name_of(other->client), name);
+            other->gone = ++run.time;
+        }
+    }
+}
+
 /* Disconnect a client, who may be offline; often one of its subscriptions is not allowed any more. */
 void do_kick(int unused) {
     (void)unused;
@@ -33,6 +46,9 @@ void do_kick(int unused) {
     int client = denied != 0 ? run.subscriptions[denied].client : (int)below(n_clients());
     struct pair *pair = &run.clients[client];
     bool with_will = often(50);
+    if (denied != 0 && allows_several(&run.subscriptions[denied])) {
+        remove_other_prefixes(denied);
+    }
     for (enum side side = 0; side < SIDES; side++) {
         char name[TEXT_BYTES] = "";
         if (denied != 0) {
@@ -85,6 +101,8 @@ void do_kick_in_delivery(int client) {
     if (has_kicked(PLAIN) != has_kicked(FILTERING)) {
         fail("a plain subscription", "the admin gets another number of messages with the plugin");
     } else if (has_kicked(PLAIN)) {
+        run.messages[run.clients[victim].will].is_nested =
+            with_will && run.clients[victim].will != 0;
         notice_kick(victim, with_will);
     }
 }
@@ -136,8 +154,10 @@ static void put_rule(const struct rule *rule, const char *name, char out[PAYLOAD
 static void send_rule(enum side side, struct rule *rule) {
     char commands[PAYLOAD_BYTES] = "";
     char payload[PAYLOAD_BYTES + 32];
-    /* Without the plugin there is a group for each filter. */
-    unsigned n = side == PLAIN && rule->about.group[0] != '\0' ? n_filters : 1;
+    /* Without the plugin there is a group for each filter, and a topic filter for each prefix. */
+    rule->about.has_prefix = allows_several(&rule->about);
+    unsigned n =
+        side == PLAIN && (rule->about.group[0] != '\0' || rule->about.has_prefix) ? n_filters : 1;
     for (rule->about.filter = 0; rule->about.filter < n; rule->about.filter++) {
         char name[TEXT_BYTES];
         write_name(side, &rule->about, name);

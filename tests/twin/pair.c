@@ -55,7 +55,7 @@ static const char *write_config_file(struct broker *broker) {
     }
     char text[512];
     snprintf(text, sizeof text, "{%s%s%s}", has_rules ? rules : "",
-             has_rules && has(DEFAULTS) ? ", " : "", has(DEFAULTS) ? pool_defaults : "");
+             has_rules && has(DEFAULTS) ? ", " : "", has(DEFAULTS) ? pool_defaults() : "");
     broker_write_file(broker, "rules.json", text);
     return "plugin_opt_config_file @DIR@/rules.json\n";
 }

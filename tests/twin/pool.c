@@ -66,13 +66,18 @@ unsigned pool_filter(void) {
     return !run.has_plugin ? NO_FILTER : 1 + below(n_filters - 1);
 }
 
-const char pool_defaults[] =
-    "\"subscriptions\": [{\"name\": \"d\", \"for\": \"$clientid IN ('c0', 'c1', 'c2')\","
-    " \"topic\": \"a/+\", \"filter\": \"k=1\"}]";
+const char *pool_defaults(void) {
+    static char text[256];
+    snprintf(text, sizeof text,
+             "\"subscriptions\": [{\"name\": \"d\", \"for\": \"$clientid IN ('c0', 'c1', 'c2')\","
+             " \"topic\": \"%s\", \"filter\": \"k=1\"}]",
+             with_root("a/+"));
+    return text;
+}
 
 unsigned pool_default_filter(const struct subscription *subscription) {
-    bool is_covered =
-        strcmp(subscription->topic, "a/b") == 0 || strcmp(subscription->topic, "a/+") == 0;
+    bool is_covered = strcmp(subscription->topic, with_root("a/b")) == 0 ||
+                      strcmp(subscription->topic, with_root("a/+")) == 0;
     bool gets_it = has(DEFAULTS) && run.has_plugin && subscription->client <= 2 && is_covered &&
                    subscription->group[0] == '\0';
     return gets_it ? 1 : NO_FILTER;
@@ -104,15 +109,17 @@ const char *pool_topic_filter(int protocol) {
         "+/+", "a/b/#", "a/b/c", "a",   "$other/#", "$other/x", "$other/+", "+", "/+", "a//+",
     };
     if (has(CROWD) && often(80)) {
-        return "a/b";
+        return with_root("a/b");
     }
     /* In MQTT 3.1.1 what looks like an expression is part of the topic. */
-    return protocol < 5 && often(20) ? "a/b?k=1" : ONE_OF(all);
+    return with_root(protocol < 5 && often(20) ? "a/b?k=1" : ONE_OF(all));
 }
 
 const char *pool_group(void) {
     static const char *const groups[] = {"", "", "g", "g", "h"};
-    return has(SHARES) && (!has(TURNS) || often(60)) ? ONE_OF(groups) : "";
+    return has(SHARES) && (!has(TURNS | PREFIXES) || often(has(PREFIXES) ? 40 : 60))
+               ? ONE_OF(groups)
+               : "";
 }
 
 unsigned new_subscription(void) {
@@ -126,8 +133,10 @@ unsigned new_subscription(void) {
     return (unsigned)run.n_subscriptions++;
 }
 
-void write_subscription(enum side side, const char *group, const char *topic, unsigned filter,
+void write_subscription(enum side side, const struct subscription *subscription, unsigned filter,
                         char out[TEXT_BYTES]) {
+    const char *group = subscription->group;
+    const char *topic = subscription->topic;
     const char *text = side == PLAIN ? NULL : filters[filter].text;
     char *at = out;
     *at = '\0';
@@ -142,6 +151,11 @@ void write_subscription(enum side side, const char *group, const char *topic, un
     const char *option = has(CHANGED) ? "changed&" : "";
     if (text == NULL) {
         strcpy(at, topic);
+        if (side == PLAIN && allows_several(subscription)) {
+            write_twin_root(at, prefix_of(subscription));
+        }
+    } else if (subscription->has_prefix) {
+        sprintf(at, "?%s%s/%s", option, text, topic);
     } else if (last == '#' || last == '+') { /* it may only stand alone in its level */
         sprintf(at, "%.*s%%%02X?%s%s", (int)bytes - 1, topic, (unsigned)last, option, text);
     } else {
@@ -160,12 +174,13 @@ unsigned new_message(int protocol) {
     unsigned number = (unsigned)run.n_messages++;
     struct twin_message *message = &run.messages[number];
     *message = (struct twin_message){
+        .first_of = NOBODY,
         .qos = (int)below(3),
         .retain = often(has(RETAINED) ? 60 : 15) && !has(CHANGED),
         .k = protocol == 5 && often(80) ? 1 + (int)below(3) : -1,
         .n = protocol == 5 && often(80) ? (int)below(8) : -1,
     };
-    strcpy(message->topic, random_topic());
+    strcpy(message->topic, with_root(random_topic()));
     snprintf(message->payload, sizeof message->payload, "%u", number);
     return number;
 }

@@ -47,6 +47,12 @@ unsigned script_subscribe(unsigned id) {
     return id;
 }
 
+void script_unsubscribe(unsigned id) {
+    struct move move = {.client = run.subscriptions[id].client};
+    plan_unsubscription(&move, &run.subscriptions[id]);
+    STEP(make_move(&move));
+}
+
 unsigned script_message(const struct twin_message *like) {
     unsigned number = new_message(5);
     struct twin_message *message = &run.messages[number];

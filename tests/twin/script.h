@@ -31,6 +31,7 @@ void script_restart(bool crash, const char *state_file);
 
 unsigned script_subscription(const struct subscription *like);
 unsigned script_subscribe(unsigned id);
+void script_unsubscribe(unsigned id);
 
 unsigned script_message(const struct twin_message *like);
 void script_publish(const struct twin_message *like);

@@ -16,7 +16,7 @@
 
 enum {
     WIRE_GARBLED = -3, /* like the negative codes of packet.h: a packet that does not belong here */
-    WIRE_TOPIC_BYTES = 32,
+    WIRE_TOPIC_BYTES = 48,
 };
 
 /* A message as received. Its payload begins with its number. */
