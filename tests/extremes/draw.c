@@ -8,8 +8,6 @@
 
 #define ONE_OF(array) ((array)[below(N_ROWS(array))])
 
-enum { MAX_SLASHES = 200 }; /* Mosquitto's limit */
-
 unsigned below(size_t n) {
     return (unsigned)(test_random(&run.random) % n);
 }
@@ -90,7 +88,8 @@ static void draw_configuration(struct configuration *c) {
     static const size_t payload_limits[] = {65536, 65536, 128, 4096};
     c->mount = "";
     c->store = often(40) ? NO_STORE : often(65) ? SQLITE_STORE : DATABASE;
-    if (run.seed % 4 != 1 && often(90)) { /* even a few runs have some without one, for $share */
+    /* Even a few runs have some without a mount point, for $share. Prefixes need that too. */
+    if (!run.has_prefixes && run.seed % 4 != 1 && often(90)) {
         c->mount =
             text_of("%s/", draw_level("m", c->store == DATABASE || often(75) ? 4096 : LONGEST - 1));
     }

@@ -7,7 +7,7 @@
  *
  * ../twin draws the order of events instead, with short texts. Here that order is simple, so that every message which
  * satisfies an expression arrives, whatever the delivery options: a step has at most two messages, and then all
- * timers run out.
+ * timers run out. Some runs write most filters as ?filter/topic. Their copies must have that prefix.
  *
  *     draw.c      texts, the configuration, messages and filters
  *     brokers.c   the brokers, the bridges and time
@@ -25,6 +25,7 @@ enum {
     LONGEST = 65535,       /* string in MQTT */
     CONNECT_BYTES = 99900, /* for its texts: Mosquitto takes 100,000 in all */
     MAX_PROPERTIES = 256,
+    MAX_SLASHES = 200, /* Mosquitto's limit */
     READERS = 3,
     WRITER = READERS, /* the last client, which has no subscriptions */
     CLIENTS,
@@ -73,6 +74,9 @@ struct subscription {
     const char *plain;           /* without the filter */
     const struct filter *filter; /* NULL: none */
     int qos;
+    const char *name;   /* what its UNSUBSCRIBE must say to the plugin */
+    const char *prefix; /* such as ?filter/; "": none */
+    int holder;         /* the reader that has it; -1: none has */
 };
 
 struct received_copy {
@@ -100,6 +104,7 @@ struct twin_client {
 struct run {
     uint64_t seed;
     uint64_t random;
+    bool has_prefixes;
     struct fields blocks; /* pointers to what `keep_block` has got */
     struct configuration configuration;
     const char *topics[TOPICS]; /* as clients write them. The first one can come over the bridge */
@@ -114,6 +119,7 @@ struct run {
     unsigned n_messages;
     struct subscription subscriptions[MAX_SENT]; /* from 1 */
     unsigned n_subscriptions;
+    size_t n_prefixed; /* copies with a prefix that had to arrive */
     unsigned step;
     const char *step_name;
     unsigned restart_step; /* the last one; 0: none */

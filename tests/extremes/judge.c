@@ -68,7 +68,8 @@ static bool rules_allow(const struct twin_client *client, const struct sent_mess
 static enum verdict verdict_on(const struct twin_client *client, const struct received_copy *copy) {
     const struct sent_message *message = &run.messages[copy->message];
     const struct filter *filter = run.subscriptions[copy->subscription].filter;
-    if (!rules_allow(client, message)) {
+    const size_t topic_bytes = strlen(run.subscriptions[copy->subscription].prefix) + copy->topic.n;
+    if (!rules_allow(client, message) || topic_bytes > LONGEST) {
         return MUST_NOT_ARRIVE;
     }
     const bool is_unfiltered_replay =
@@ -103,6 +104,16 @@ static bool is_equal(const struct fields *a, const struct fields *b) {
     return a->n == b->n && (a->n == 0 || memcmp(a->bytes, b->bytes, a->n) == 0);
 }
 
+static bool has_right_topic(const struct received_copy *plain, const struct received_copy *copy) {
+    const char *prefix = run.subscriptions[copy->subscription].prefix;
+    struct fields expected = {0};
+    put(&expected, prefix, strlen(prefix));
+    put(&expected, plain->topic.bytes, plain->topic.n);
+    const bool is_right = is_equal(&expected, &copy->topic);
+    fields_free(&expected);
+    return is_right;
+}
+
 static bool has_right_payload(const struct twin_client *client, const struct received_copy *plain,
                               const struct received_copy *copy) {
     const bool is_whole = is_equal(&plain->payload, &copy->payload);
@@ -125,7 +136,7 @@ static const char *find_difference(const struct twin_client *client,
     const struct filter *filter = run.subscriptions[copy->subscription].filter;
     const bool adds_properties =
         run.configuration.names_publisher || (filter != NULL && filter->is_watchdog);
-    if (!is_equal(&plain->topic, &copy->topic)) {
+    if (!has_right_topic(plain, copy)) {
         return "has another topic";
     }
     if (!adds_properties && !is_equal(&plain->properties, &copy->properties)) {
@@ -163,8 +174,9 @@ static void fail(const struct twin_client *client, const struct received_copy *c
     test_note("message %u: topic %.20s (%zu bytes), payload of %zu bytes, QoS %d, retain %d",
               copy->message, message->topic, strlen(message->topic), message->payload_bytes,
               message->qos, message->retain);
-    test_note("subscription %u: %.20s (%zu bytes), filter %.70s", copy->subscription,
-              subscription->plain, strlen(subscription->plain),
+    test_note("subscription %u: %.20s (%zu bytes), prefix of %zu bytes, filter %.70s",
+              copy->subscription, subscription->plain, strlen(subscription->plain),
+              strlen(subscription->prefix),
               subscription->filter == NULL ? "none" : subscription->filter->text);
     CHECK(false, "step %u (%s): the copy for client %s %s", run.step, run.step_name,
           text_of("%.1s (%zu bytes)", client->id, strlen(client->id)), what);
@@ -189,6 +201,8 @@ static size_t judge_client(struct twin_client *client) {
             remove_copy(filtering, copy);
         }
         n_needed += verdict == MUST_ARRIVE;
+        run.n_prefixed +=
+            verdict == MUST_ARRIVE && run.subscriptions[plain->subscription].prefix[0] != '\0';
     }
     if (filtering->n_copies > 0) {
         fail(client, filtering->copies, "must not arrive");

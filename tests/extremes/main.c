@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RUNS = 8, LONG_RUNS = 100 };
+enum { RUNS = 8, PREFIX_RUNS = 3, LONG_RUNS = 100, LONG_PREFIX_RUNS = 50 };
+
+static size_t n_prefixed; /* run.n_prefixed of all runs */
 
 struct run run;
 
@@ -47,7 +49,9 @@ static void begin_run(uint64_t seed) {
 
 static void test_run(void) {
     const struct configuration *c = &run.configuration;
-    begin_run(strtoull(strchr(CU_get_current_test()->pName, '_') + 1, NULL, 10));
+    const char *name = CU_get_current_test()->pName;
+    begin_run(strtoull(strchr(name, '_') + 1, NULL, 10));
+    run.has_prefixes = strstr(name, "prefix") == name;
     draw_run();
     test_note("mount point of %zu bytes, bridge %d, store %d, rules %d, format %d, publisher %d",
               strlen(c->mount), c->prefix != NULL, c->store, c->has_rules, c->has_format,
@@ -59,16 +63,24 @@ static void test_run(void) {
         take_step();
         n_copies += judge();
     }
-    test_note("%zu copies had to arrive", n_copies);
+    test_note("%zu copies had to arrive, %zu of them with a prefix", n_copies, run.n_prefixed);
+    n_prefixed += run.n_prefixed;
+}
+
+static void test_some_copies_had_a_prefix(void) {
+    CHECK(n_prefixed > 0, "no run has judged a copy with a prefix");
 }
 
 int main(int argc, char **argv) {
-    static struct test_case cases[LONG_RUNS];
-    static char names[LONG_RUNS][32];
-    const size_t n = test_long() ? LONG_RUNS : RUNS;
+    static struct test_case cases[LONG_RUNS + LONG_PREFIX_RUNS + 1];
+    static char names[N_ROWS(cases)][32];
+    const size_t n_without = test_long() ? LONG_RUNS : RUNS;
+    const size_t n = n_without + (test_long() ? LONG_PREFIX_RUNS : PREFIX_RUNS);
     for (size_t i = 0; i < n; i++) {
-        snprintf(names[i], sizeof names[i], "seed_%" PRIu64 ".", test_seed() + i);
+        snprintf(names[i], sizeof names[i], "%s_%" PRIu64 ".", i < n_without ? "seed" : "prefix",
+                 test_seed() + i);
         cases[i] = (struct test_case){names[i], test_run};
     }
-    return run_tests(argc, argv, cases, n);
+    cases[n] = (struct test_case){"coverage", test_some_copies_had_a_prefix};
+    return run_tests(argc, argv, cases, n + 1);
 }

@@ -184,11 +184,63 @@ static void check_listed(int reader, const char *plain) {
     EXPECT(is_listed, "step %u: listFilters lacks the topic filter", run.step);
 }
 
+/* A prefix is one more level. */
+static bool has_room_for_level(const char *plain) {
+    size_t n_slashes = 0;
+    for (; *plain != '\0'; plain++) {
+        n_slashes += *plain == '/';
+    }
+    return n_slashes < MAX_SLASHES;
+}
+
+/* It follows $share/<group>/. */
+static const char *with_prefix(const char *prefix, const char *plain) {
+    const char *topic = plain[0] == '$' ? strchr(plain + strlen("$share/"), '/') + 1 : plain;
+    return text_of("%.*s%s%s", (int)(topic - plain), plain, prefix, topic);
+}
+
+/* NULL: the reader has none with this topic filter. */
+static struct subscription *find_held(int reader, const char *plain) {
+    for (unsigned i = 1; i <= run.n_subscriptions; i++) {
+        if (run.subscriptions[i].holder == reader &&
+            strcmp(run.subscriptions[i].plain, plain) == 0) {
+            return &run.subscriptions[i];
+        }
+    }
+    return NULL;
+}
+
+static void unsubscribe_from(int reader, const char *plain) {
+    struct subscription *held = find_held(reader, plain);
+    int code = wire_unsubscribe(wire_of(reader, PLAIN), plain);
+    REQUIRE(wire_unsubscribe(wire_of(reader, FILTERING), held == NULL ? plain : held->name) == code,
+            "step %u: another UNSUBACK", run.step);
+    if (held != NULL) {
+        held->holder = -1;
+    }
+}
+
+/* The broker without the plugin can have only one subscription to a topic filter. So end the old one, unless the new one replaces it.
+ * Sometimes the new one gets a neighbour that no message satisfies. */
+static void make_room(int reader, const struct subscription *subscription) {
+    const struct subscription *old = find_held(reader, subscription->plain);
+    const bool has_prefix = subscription->prefix[0] != '\0';
+    if (old != NULL && (has_prefix || old->prefix[0] != '\0')) {
+        unsubscribe_from(reader, old->plain);
+    }
+    if (has_prefix && subscription->plain[0] != '$' && often(50)) {
+        const struct subscribe neighbour = {.topic = with_prefix("?x=3/", subscription->plain),
+                                            .retain_handling = 2};
+        int code = wire_subscribe(wire_of(reader, FILTERING), &neighbour);
+        EXPECT(code == 0, "step %u: SUBACK %d for %.40s", run.step, code, neighbour.topic);
+    }
+}
+
 static void do_subscribe(void) {
     const int reader = (int)below(READERS), qos = 1 + (int)below(2);
     const struct twin_client *client = &run.clients[reader];
     const char *plain = maybe_shared(reader, draw_topic_filter());
-    const size_t used = strlen(escaped(plain)) + 1;
+    const size_t used = strlen(escaped(plain)) + 1 + run.has_prefixes;
     const bool has_filter = used + FILTER_BYTES <= LONGEST && (client->gets_value || often(75));
     if (client->gets_value && !has_filter) {
         return;
@@ -199,16 +251,26 @@ static void do_subscribe(void) {
                                                     : run.configuration.default_filter;
     const bool is_refused =
         has_filter && strlen(filter->text) > run.configuration.max_expression_bytes;
-    *subscription = (struct subscription){plain, filter, qos};
+    *subscription =
+        (struct subscription){plain, filter, qos, .name = plain, .prefix = "", .holder = -1};
+    const char *text = has_filter ? text_of("%s?%s", escaped(plain), filter->text) : plain;
+    if (run.has_prefixes && has_filter && has_room_for_level(plain) && often(80)) {
+        subscription->prefix = text_of("?%s/", filter->text);
+        subscription->name = text = with_prefix(subscription->prefix, plain);
+    }
+    make_room(reader, subscription);
 
-    int code =
-        subscribe_on(FILTERING, reader,
-                     has_filter ? text_of("%s?%s", escaped(plain), filter->text) : plain, qos);
+    int code = subscribe_on(FILTERING, reader, text, qos);
     EXPECT(code == (is_refused ? REFUSED : qos), "step %u: SUBACK %d for %.40s?%.100s", run.step,
            code, plain, has_filter ? filter->text : "");
     if (code == qos) {
         REQUIRE(subscribe_on(PLAIN, reader, plain, qos) == qos,
                 "step %u: SUBACK without the plugin", run.step);
+        struct subscription *replaced = find_held(reader, plain);
+        if (replaced != NULL) {
+            replaced->holder = -1;
+        }
+        subscription->holder = reader;
     }
     if (code == qos && filter != NULL && client->id[0] != '\0') {
         check_listed(reader, plain);
@@ -218,10 +280,7 @@ static void do_subscribe(void) {
 static void do_unsubscribe(void) {
     if (run.n_subscriptions > 0) {
         const char *plain = run.subscriptions[1 + below(run.n_subscriptions)].plain;
-        const int reader = (int)below(READERS);
-        int code = wire_unsubscribe(wire_of(reader, PLAIN), plain);
-        REQUIRE(wire_unsubscribe(wire_of(reader, FILTERING), plain) == code,
-                "step %u: another UNSUBACK", run.step);
+        unsubscribe_from((int)below(READERS), plain);
     }
 }
 
@@ -231,6 +290,10 @@ static const char *draw_value(const char *key) {
     const struct twin_client *client = &run.clients[below(CLIENTS)];
     if (often(25)) {
         return draw_text("", LONGEST + 2);
+    }
+    if (run.has_prefixes && strcmp(key, "subscription") == 0) {
+        const char *prefix = text_of("?%s/", draw_filter(false, LONGEST)->text);
+        return with_prefix(prefix, draw_topic_filter());
     }
     return strcmp(key, "clientid") == 0 ? client->id
            : strcmp(key, "topic") == 0
