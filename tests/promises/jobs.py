@@ -85,6 +85,7 @@ class Job:
     comparisons: Callable[[Message], list[bool | None]] | None = None
     is_null: Callable[[Message], bool] = lambda m: False  # it ends an alarm, but not its wait
     lacks_reading: Callable[[Message], bool] = lambda m: False  # the expression is false, but that proves no end
+    has_prefix: bool = False  # it is written as ?filter/topic
 
     @property
     def has_changed(self) -> bool:
@@ -97,9 +98,16 @@ class Job:
     def covers(self, topic: str) -> bool:
         return topic.startswith(self.topics.rstrip('+#'))
 
+    @property
+    def prefix(self) -> str:
+        return f'?{self.filter}/' * self.has_prefix
+
+    def prefixed(self) -> 'Job':
+        return replace(self, has_prefix=bool(self.filter))
+
     def text(self) -> str:
-        if not self.filter:
-            return self.topics
+        if self.has_prefix or not self.filter:
+            return self.prefix + self.topics
         return self.topics.replace('+', '%2B').replace('#', '%23') + '?' + self.filter
 
 
