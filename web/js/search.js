@@ -24,8 +24,8 @@
 /* These words count only in capitals, such as OR of SQL, or if a query has no others. */
 const STOP_WORDS = new Set(
     `a about also am an and any are as at be been but by can could did do does for from get gets got had happen happens has
-    have how i if in into is it its just let make me my need of on or our please possible s should so some than that the
-    their them then there these they this to us use used using want was way we what when where whether which who why
+    have how i if in into is it its just let make me my need of on our please possible s should so some than that the
+    their them then there these they this to us use used using want was way we what when where whether which why
     will with would you your`.split(/\s+/),
 );
 
