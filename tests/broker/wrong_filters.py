@@ -52,6 +52,7 @@ OPERANDS = [
     ('.t=21,5', 'for a list', having('t', 21, 5), having('t', 21.5)),
     ('.t=21,5', 'for a decimal comma', having('t', 21.5), having('t', 21, 5)),
     ('.id=0x7E8', 'hexadecimal', having('id', 2024), having('id', 1)),
+    ('.id!=0x10&.id!=0x20', 'hexadecimal', having('id', 1), having('id', 16, 32)),
     ('.bus=a&.id!=0XFFffFFff', 'hexadecimal', [{'bus': 'a', 'id': 1}], [{'bus': 'a', 'id': 2**32 - 1}]),
     ('.t=21,05', 'comma', having('t', 21.05), having('t', 21, 5)),
     (
