@@ -188,8 +188,10 @@ def test_filters_that_are_close_to_a_mistake():
 
 def test_payloads_in_quotes_beside_others():
     site = Site()
-    assert site.play('$payload=home', ['"a remark"'] * 19 + ['away', '"a remark"', 'home'] * 20)[1] == []
-    assert site.play('$topic[2]=d&$payload=home', ['"a remark"'] * 40)[1] == []
+    for expression in '$payload=home', "sql:$payload IN ('home', 'away')":
+        assert site.play(expression, ['"a remark"', '"'] * 20 + ['away', '"a remark"', 'home'] * 20)[1] == []
+    assert site.play("sql:$payload <> 'offline' AND .v IS NULL", ['online'] + ['"a remark"'] * 40)[1] == []
+    assert site.play('$topic[2]=d&$payload=home', ['"home"'] * 40)[1] == []
 
 
 def test_an_arrow_in_a_topic():
