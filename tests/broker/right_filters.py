@@ -172,6 +172,8 @@ CLOSE_CALLS = [
     ('changed&except:.seen', [{'config': {'advanced': {'seen': 'ISO'}}}, {'on': 1}]),
     ('changed&except:.seen', [{'devices': [{'seen': 1}]}, {'on': 1}]),
     ('changed&except:.temp', [{'temp': 1, 'limits': {'temp': 9}}, {'limits': {'temp': 8}}]),
+    ('changed&except:.temp,.v.temp', [{'v': {'temp': 1}, 'on': 1}, {'temp': 1, 'on': 0}]),
+    ('changed&except:.temp,.v', [{'v': {'temp': 1}, 'on': 1}]),
     ("sql:$payload CONTAINS 'home'", ['"away"', '"home"']),
     ('sql:.x > 2048/8/4', [{'x': 65}]),
 ]

@@ -133,7 +133,7 @@ def test_two_bounds_on_one_list(play):
 
 def test_except_with_a_field_that_is_one_level_deeper(play):
     messages = [{'ts': n, 'v': {'temp': n, 'on': n > 20}} for n in range(25)]
-    for options in 'changed&except:.ts,.rssi,{}', 'changed&per:.v.on&except:{},.ts':
+    for options in 'changed&except:.ts,.rssi,.v.t,{}', 'changed&per:.v.on&except:{},.ts':
         arrived, notes = play(options.format('.temp'), messages)
         meant = find(r'no message so far has .temp, so except: .* has (\S+)', notes)
         assert len(arrived) == 25 and len(notes) == 1
