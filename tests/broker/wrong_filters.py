@@ -131,6 +131,10 @@ def test_two_bounds_on_one_list(play):
         assert play(meant, apart + within) == (payloads(within), []), mistake
 
 
+def test_two_bounds_beside_another_member(play):
+    find('for the same element, write sql:ANY', play('.e[*].v>18&.e[*].v<24&.e[*].n=temp', [BEAT])[1])
+
+
 def test_except_with_a_field_that_is_one_level_deeper(play):
     messages = [{'ts': n, 'v': {'temp': n, 'on': n > 20}} for n in range(25)]
     for options in 'changed&except:.ts,.rssi,.v.t,{}', 'changed&per:.v.on&except:{},.ts':
