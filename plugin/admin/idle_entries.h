@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * idle_entries: names the rules, default filters and formats whose topic has matched no message. The log gets one line a
+ * idle_entries: names the entries of config_file, such as rules, whose topic has matched no message. The log gets one line a
  * minute after the first message under a config_file, and one a day later. It is only a notice: the topic may be right,
  * and its publishers quiet.
  *
@@ -17,7 +17,7 @@
 
 /* Has no entries when zeroed. */
 struct idle_entries {
-    struct idle_entry *list; /* rules first, then default filters, then formats */
+    struct idle_entry *list; /* rules, default filters, formats, and then the entries of "indexed" */
     size_t n;
     size_t n_idle;
     struct topic_tree *by_topic; /* the idle ones */

@@ -12,6 +12,8 @@
  * The text is never written back, because the broker may free it before our next event. The subscription stays in its
  * group all the same (docs/broker.md, F111).
  *
+ * The text of a stand-in is overwritten in the same way, and the real subscription is added (stand_ins.h).
+ *
  * The number of the client's subscriptions shows which ones the broker has kept. Asking the broker would make it search
  * all subscribers of each topic filter, for each client of a fleet (docs/broker.md, F76).
  */

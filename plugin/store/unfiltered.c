@@ -319,14 +319,30 @@ size_t unfiltered_count(const struct unfiltered *unfiltered, struct client_key c
     return table == NULL ? 0 : table->n;
 }
 
-void unfiltered_visit(const struct unfiltered *unfiltered, struct client_key client, unfiltered_visit_fn *visit,
-                      void *user) {
-    const struct unfiltered_client *table = find_table(unfiltered, client);
+static void visit_table(const struct unfiltered_client *table, unfiltered_visit_fn *visit, void *user) {
     for (size_t i = 0; table != NULL && i < capacity_of(table); i++) {
         if (table->slots[i].topic_hash != 0) {
             visit(user, &table->slots[i], 0);
         }
     }
+}
+
+void unfiltered_visit(const struct unfiltered *unfiltered, struct client_key client, unfiltered_visit_fn *visit,
+                      void *user) {
+    visit_table(find_table(unfiltered, client), visit, user);
+}
+
+void unfiltered_visit_all(const struct unfiltered *unfiltered, unfiltered_visit_fn *visit, void *user) {
+    for (size_t i = 0; i < unfiltered->n_buckets; i++) {
+        for (const struct unfiltered_client *table = unfiltered->buckets[i]; table != NULL; table = table->next) {
+            visit_table(table, visit, user);
+        }
+    }
+}
+
+uint64_t unfiltered_topic_hash(const char *plain) {
+    uint16_t ignored = 0;
+    return read_text(plain, &ignored).topic_hash;
 }
 
 struct search {

@@ -25,7 +25,7 @@ enum {
 
 /* State files contain these hashes. */
 struct unfiltered_subscription {
-    uint64_t topic_hash;      /* of the topic filter; never 0 */
+    uint64_t topic_hash;      /* of the topic filter; its upper half is never 0 */
     uint32_t identifier;      /* Subscription Identifier; 0: none */
     uint32_t group_hash : 24; /* of the share name; 0: it is not shared */
     uint32_t options : 8;     /* as in SUBSCRIBE, or OPTIONS_UNKNOWN */
@@ -78,7 +78,13 @@ typedef void unfiltered_visit_fn(void *user, const struct unfiltered_subscriptio
 void unfiltered_visit(const struct unfiltered *unfiltered, struct client_key client, unfiltered_visit_fn *visit,
                       void *user);
 
-/* Visit those that match `topic`. The work is limited, so this can miss some if they have + on more than eight levels. */
+/* Visit the subscriptions of all clients, each with the rank 0. Some may be of sessions that have expired. */
+void unfiltered_visit_all(const struct unfiltered *unfiltered, unfiltered_visit_fn *visit, void *user);
+
+/* The topic_hash of a subscription to `plain`. */
+uint64_t unfiltered_topic_hash(const char *plain);
+
+/* Visit those of a client that match `topic`. The work is limited, so this can miss some if they have + on more than eight levels. */
 void unfiltered_visit_matching(const struct unfiltered *unfiltered, struct client_key client, const char *topic,
                                unfiltered_visit_fn *visit, void *user);
 
