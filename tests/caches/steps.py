@@ -140,6 +140,7 @@ class History:
     def configure(self):
         r = self.r
         config = {'formats': r.choice(FORMATS), 'rules': r.choice(RULES), 'subscriptions': r.choice(DEFAULT_FILTERS)}
+        config['indexed'] = r.choice([[], ['#']])
         return 'configure', SCHEMA.replace(*r.choice(EDITS)), config
 
     def subscribe(self):

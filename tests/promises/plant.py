@@ -201,11 +201,10 @@ def random_history(mix: str, seed: int, store: str, upgrades: bool, largest_burs
 class Plant(World):
     """Adds the births that Sparkplug demands, so that any step can be left out."""
 
-    PLUGIN_LINES = 'plugin_opt_config_file {folder}/config.json\n'
+    SETTINGS = {'formats': [{'topic': 'spBv1.0/#', 'format': 'sparkplug'}]}
 
     def play(self) -> Record:
         self.n_births = dict.fromkeys(SOURCES, 0)
-        self.broker.write('config.json', '{"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}')
         return super().play()
 
     def start(self) -> None:

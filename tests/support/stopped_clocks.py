@@ -8,7 +8,7 @@ from pathlib import Path
 
 UPTIME_MS = 30_000
 FIXED_DATE_S = 1_800_000_000  # for runs that must not depend on the date
-MONOTONIC, WALL_AHEAD, STARTED = range(3)  # the first members of struct stopped_clocks
+MONOTONIC, WALL_AHEAD, STARTED, STEP = range(4)  # the members of struct stopped_clocks
 
 
 class StoppedClocks:
@@ -27,6 +27,9 @@ class StoppedClocks:
 
     def step_wall_clock(self, ms: int) -> None:
         self.times_ms[WALL_AHEAD] += ms
+
+    def step_each_reading(self, us: int) -> None:
+        self.times_ms[STEP] = us
 
     def reboot(self) -> None:
         """The monotonic clock begins anew, and the wall clock stays."""

@@ -136,7 +136,13 @@ static void hidden_group(void) {
     PUBLISH("a/b", .k = 1);
 }
 
-/* With rules, so has every share group, except those that plugins make or that are older than ours. Avoided: such runs have no rules. */
+/* Nor do they find an indexed subscription. Avoided: they do not try. */
+static void kept_by_index(void) {
+    STEP(remove_by_plugin(SUBSCRIBE(READER, "a/b", .filter = K_IS_1)));
+    PUBLISH("a/b", .k = 1);
+}
+
+/* With rules, every share group has another name, except those that plugins make or that are older than ours. Avoided: such runs have no rules. */
 static void group_without_rules(void) {
     SUBSCRIBE(READER, "a/b", .group = "g");
     STEP(add_by_plugin(SUBSCRIPTION(OTHER, "a/b", .group = "g")));
@@ -275,6 +281,7 @@ const struct excuse excuses[] = {
     {"added-after-removal", 3, added_after_removal, ADDS},
     {"filter-after-removal", 3, filter_after_removal, ADDS},
     {"hidden-group", 10, hidden_group, ADDS},
+    {"kept-by-index", 10, kept_by_index, ADDS, .is_indexed = true},
     {"group-without-rules", 3, group_without_rules, ADDS | RULES},
     {"guessed-prefix", 10, guessed_prefix, PREFIXES | DATABASE},
     {"unsaved-prefix", 100, unsaved_prefix, PREFIXES | DATABASE},

@@ -13,6 +13,7 @@
  *     twin --count                              count the failures by their kind instead of stopping at the first
  *     twin --only 'lost'                        look only for failures of this kind
  *     twin --in-doubt                           with the excuses for markers in doubt
+ *     twin --indexed                            all topic filters are "indexed" (docs/indexed.md)
  *     twin --no-shrink                          do not look for a shorter history that fails in the same way
  *     twin --skip 3,10-15                       leave steps out
  *
@@ -67,6 +68,9 @@ static const struct mix mixes[] = {
     {"prefix-roles", PREFIXES | ROLES | SHARES | SESSIONS},
     {"prefix-turns", PREFIXES | TURNS | DEFAULTS | RETAINED | SHARES | SESSIONS | WILLS},
 };
+
+/* With these, the count of the index's matches can be 0: the admin may not ask, a restart resets it, or few are indexed. */
+enum { MAY_NOT_COUNT = ROLES | DATABASE | SQLITE | CHANGED | FEW_FILTERS | PREFIXES };
 
 enum { MAX_KINDS = 32, MAX_EXCUSES = 32, ORDINARY_STEPS = 300, LONG_RUNS = 20, N_WORST = 2 };
 
@@ -219,6 +223,11 @@ static bool end(void) {
     run.published += run.n_messages;
     end_visits();
     close_connections();
+    const bool counts = run.is_indexed && run.has_plugin && run.kind == NULL && !has(ROLES);
+    if (counts) {
+        compare_checks(); /* before the checks that counting causes */
+        count_index_matches();
+    }
     for (enum side side = 0; side < SIDES; side++) {
         int status = broker_stop(run.brokers[side]);
         if (status != 0) {
@@ -226,7 +235,9 @@ static bool end(void) {
                  side == PLAIN ? "without" : "with", status);
         }
     }
-    compare_checks();
+    if (!counts) {
+        compare_checks();
+    }
     return run.kind == NULL;
 }
 
@@ -321,6 +332,9 @@ static void print_counts(void) {
             "%8zu  with a prefix, %zu of them beside another subscription to their topic filter",
             run.prefixed, run.colliding);
     }
+    if (run.is_indexed) {
+        test_note("%8zu  found by the index", run.index_matches);
+    }
     for (size_t i = 0; i < MAX_KINDS && kinds[i].kind != NULL; i++) {
         test_note("%8zu  %s (seed %" PRIu64 ")", kinds[i].n, kinds[i].kind, kinds[i].seed);
     }
@@ -351,6 +365,7 @@ static void open_run(const struct mix *mix) {
     run.copies = 0;
     run.prefixed = 0;
     run.colliding = 0;
+    run.index_matches = 0;
     run.published = 0;
 }
 
@@ -372,12 +387,12 @@ static unsigned n_runs(void) {
 }
 
 static unsigned n_steps(void) {
-    return wanted.steps > 0       ? wanted.steps
-           : test_long()          ? 1000
-           : run.in_doubt         ? ORDINARY_STEPS
-           : has(PREFIXES)        ? 500
-           : has(TURNS | CHANGED) ? 800
-                                  : ORDINARY_STEPS;
+    return wanted.steps > 0                 ? wanted.steps
+           : test_long()                    ? 1000
+           : run.in_doubt || run.is_indexed ? ORDINARY_STEPS
+           : has(PREFIXES)                  ? 500
+           : has(TURNS | CHANGED)           ? 800
+                                            : ORDINARY_STEPS;
 }
 
 /* Long runs leave the two worst runs of a mix out of the totals, because one step can excuse all later messages. */
@@ -424,6 +439,8 @@ static void run_mix(const struct mix *mix) {
     bool is_whole = good && run.plugin != NULL && wanted.steps == 0 && wanted.skip == NULL;
     CHECK(!has(PREFIXES) || !is_whole || run.colliding > 0,
           "no copy with a prefix was judged beside another subscription");
+    CHECK(!run.is_indexed || !good || has(MAY_NOT_COUNT) || run.index_matches > 0,
+          "the index has found nothing");
 }
 
 /* The cases are the mixes that are wanted, in the order of the table. */
@@ -438,7 +455,8 @@ static void run_next_mix(void) {
 /* ---- excuses --------------------------------------------------------------------------------------------------- */
 
 static bool is_history_wanted(const struct excuse *row) {
-    return is_wanted(row->name) && row->in_doubt == run.in_doubt && run.plugin != NULL;
+    return is_wanted(row->name) && row->in_doubt == run.in_doubt &&
+           row->is_indexed == run.is_indexed && run.plugin != NULL;
 }
 
 static bool play_history(const struct excuse *row, const char *refused) {
@@ -482,13 +500,21 @@ static void check_caps(void) {
 
 static bool read_arguments(int argc, char **argv) {
     static const struct option options[] = {
-        {"plugin", required_argument, NULL, 'p'}, {"option", required_argument, NULL, 'o'},
-        {"mix", required_argument, NULL, 'm'},    {"seed", required_argument, NULL, 's'},
-        {"steps", required_argument, NULL, 'n'},  {"runs", required_argument, NULL, 'r'},
-        {"skip", required_argument, NULL, 'k'},   {"only", required_argument, NULL, 'y'},
-        {"refuse", required_argument, NULL, 'f'}, {"count", no_argument, NULL, 'c'},
-        {"no-shrink", no_argument, NULL, 'x'},    {"alone", no_argument, NULL, 'a'},
-        {"in-doubt", no_argument, NULL, 'd'},     {0},
+        {"plugin", required_argument, NULL, 'p'},
+        {"option", required_argument, NULL, 'o'},
+        {"mix", required_argument, NULL, 'm'},
+        {"seed", required_argument, NULL, 's'},
+        {"steps", required_argument, NULL, 'n'},
+        {"runs", required_argument, NULL, 'r'},
+        {"skip", required_argument, NULL, 'k'},
+        {"only", required_argument, NULL, 'y'},
+        {"refuse", required_argument, NULL, 'f'},
+        {"count", no_argument, NULL, 'c'},
+        {"no-shrink", no_argument, NULL, 'x'},
+        {"alone", no_argument, NULL, 'a'},
+        {"in-doubt", no_argument, NULL, 'd'},
+        {"indexed", no_argument, NULL, 'i'},
+        {0},
     };
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -529,6 +555,9 @@ static bool read_arguments(int argc, char **argv) {
             break;
         case 'd':
             run.in_doubt = true;
+            break;
+        case 'i':
+            run.is_indexed = true;
             break;
         case 'x':
             wanted.shrinks = false;

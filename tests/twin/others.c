@@ -272,9 +272,14 @@ static bool is_hidden(const struct subscription *subscription) {
            excuse("hidden-group");
 }
 
+static bool may_be_indexed(const struct subscription *subscription) {
+    return run.is_indexed && subscription->filter != NO_FILTER && !subscription->no_local &&
+           excuse("kept-by-index");
+}
+
 void remove_by_plugin(unsigned chosen) {
     struct subscription *subscription = &run.subscriptions[chosen];
-    if (is_hidden(subscription)) {
+    if (is_hidden(subscription) || may_be_indexed(subscription)) {
         return;
     }
     char name[TEXT_BYTES];

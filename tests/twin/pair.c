@@ -4,6 +4,8 @@
  */
 #include "tests/twin/twin.h"
 
+#include "tests/broker/admin.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,20 +46,23 @@ static const char *persistence(void) {
     return "";
 }
 
+#define CONFIG_FILE "plugin_opt_config_file @DIR@/rules.json\n"
+
 /* The rules allow everything, so nobody may notice them. */
 static const char *write_config_file(struct broker *broker) {
     static const char rules[] = "\"rules\": [{\"name\": \"all\", \"topic\": \"#\","
                                 " \"read\": \".k = $username OR LENGTH($clientid) > 0\","
                                 " \"write\": \"$payload_bytes >= 0 OR UPPER($username) = 'C1'\"}]";
     bool has_rules = has(RULES) && !(has(LATE | ADDS) && excuse("group-without-rules"));
-    if (!has_rules && !has(DEFAULTS)) {
+    if (!has_rules && !has(DEFAULTS) && !run.is_indexed) {
         return "";
     }
     char text[512];
-    snprintf(text, sizeof text, "{%s%s%s}", has_rules ? rules : "",
-             has_rules && has(DEFAULTS) ? ", " : "", has(DEFAULTS) ? pool_defaults() : "");
+    snprintf(text, sizeof text, "{%s%s%s%s%s}", has_rules ? rules : "", has_rules ? ", " : "",
+             has(DEFAULTS) ? pool_defaults() : "", has(DEFAULTS) ? ", " : "",
+             run.is_indexed ? "\"indexed\": [\"#\"]" : "\"comment\": 0");
     broker_write_file(broker, "rules.json", text);
-    return "plugin_opt_config_file @DIR@/rules.json\n";
+    return run.is_indexed ? CONFIG_FILE CONTROL "plugin_opt_control_users admin\n" : CONFIG_FILE;
 }
 
 static void configure(enum side side) {
@@ -151,6 +156,14 @@ void start_brokers(bool first) {
         }
     }
     connect_admins();
+}
+
+void count_index_matches(void) {
+    const struct client_options options = {.id = "counter", .username = "admin"};
+    struct client *admin = client_connect(run.brokers[FILTERING], &options);
+    REQUIRE(client_subscribe(admin, CONTROL_TOPIC "/response", 1) == 1, "the answers are refused");
+    const json_t *stats = admin_data(admin, "{'command':'getStats'}");
+    run.index_matches += (size_t)number_in(json_object_get(stats, "index"), "matches");
 }
 
 void end_visits(void) {
