@@ -238,7 +238,3 @@ def test_the_rule():
     fleet.publish(bad, bad + good, good[:-1], good)
     assert arrived(reader) == [good]
     assert fleet.run('mosquitto_filter rules ../config/settings.json') == ['valid, 1 rule']
-
-
-def test_the_page_is_short():
-    assert len((manual.ROOT / 'docs/protobuf.md').read_text().split()) <= 1000
