@@ -109,9 +109,10 @@ static struct unfiltered_subscription *find_text(struct unfiltered_client *table
     return find_equal(table, &wanted);
 }
 
-static bool is_full(const struct unfiltered_client *table) {
-    const size_t capacity = capacity_of(table);
-    return table->n == (capacity <= SMALL_TABLE ? capacity : capacity / 4 * 3);
+/* How many subscriptions a table may have. */
+static size_t room_in(uint8_t log_capacity) {
+    const size_t capacity = (size_t)1 << log_capacity;
+    return capacity <= SMALL_TABLE ? capacity : capacity / 8 * 7;
 }
 
 /* Replace a table by one of twice the size. false: out of memory, nothing has changed. */
@@ -244,16 +245,21 @@ static void renew_buckets(struct unfiltered *unfiltered) {
     }
 }
 
-/* Add an empty table for a client. Returns the pointer to it. NULL: out of memory. */
-static struct unfiltered_client **add_client(struct unfiltered *unfiltered, struct client_key client) {
+/* Add an empty table with room for `n` subscriptions. Returns the pointer to it. NULL: out of memory. */
+static struct unfiltered_client **add_client(struct unfiltered *unfiltered, struct client_key client, size_t n) {
     if (unfiltered->n_clients == unfiltered->n_buckets * CLIENTS_PER_BUCKET) {
         renew_buckets(unfiltered);
     }
+    uint8_t log_capacity = 0;
+    while (room_in(log_capacity) < n) {
+        log_capacity++;
+    }
     struct unfiltered_client *table =
-        unfiltered->n_buckets == 0 ? NULL : calloc(1, sizeof *table + sizeof table->slots[0]);
+        unfiltered->n_buckets == 0 ? NULL : calloc(1, sizeof *table + (sizeof table->slots[0] << log_capacity));
     if (table == NULL) {
         return NULL;
     }
+    table->log_capacity = log_capacity;
     table->broker_hash = client.hash;
     table->keyed_hash = hash_id(unfiltered, client);
     return put_in(unfiltered, table);
@@ -261,10 +267,11 @@ static struct unfiltered_client **add_client(struct unfiltered *unfiltered, stru
 
 /* ---- changes ---- */
 
-void unfiltered_add(struct unfiltered *unfiltered, struct client_key client, const char *plain, uint8_t options,
-                    uint32_t identifier) {
+/* `n_expected`: how many the client will have, if this is its first. */
+static void add(struct unfiltered *unfiltered, struct client_key client, size_t n_expected, const char *plain,
+                uint8_t options, uint32_t identifier) {
     struct unfiltered_client **place = find_place(unfiltered, client);
-    if (place == NULL && (place = add_client(unfiltered, client)) == NULL) {
+    if (place == NULL && (place = add_client(unfiltered, client, n_expected)) == NULL) {
         unfiltered->is_incomplete = true;
         return;
     }
@@ -272,12 +279,22 @@ void unfiltered_add(struct unfiltered *unfiltered, struct client_key client, con
     added.options = options;
     added.identifier = identifier;
     const bool is_new = find_equal(*place, &added) == NULL;
-    if (is_new && is_full(*place) && !grow_table(place)) {
+    if (is_new && (*place)->n == room_in((*place)->log_capacity) && !grow_table(place)) {
         unfiltered->is_incomplete = true;
         return;
     }
     *find_slot(*place, &added) = added;
     (*place)->n += is_new;
+}
+
+void unfiltered_add(struct unfiltered *unfiltered, struct client_key client, const char *plain, uint8_t options,
+                    uint32_t identifier) {
+    add(unfiltered, client, 1, plain, options, identifier);
+}
+
+/* A table that grows would reuse many small blocks all over the heap. After a fork, each of them costs a page fault. */
+void unfiltered_add_restored(struct unfiltered *unfiltered, const struct mosquitto *client, const char *plain) {
+    add(unfiltered, client_key_of(client), (size_t)mosquitto_client_sub_count(client), plain, OPTIONS_UNKNOWN, 0);
 }
 
 void unfiltered_remove(struct unfiltered *unfiltered, struct client_key client, const char *plain) {

@@ -56,6 +56,9 @@ void unfiltered_deinit(struct unfiltered *unfiltered);
 void unfiltered_add(struct unfiltered *unfiltered, struct client_key client, const char *plain, uint8_t options,
                     uint32_t identifier);
 
+/* The same for one that the broker has restored. It gets OPTIONS_UNKNOWN. */
+void unfiltered_add_restored(struct unfiltered *unfiltered, const struct mosquitto *client, const char *plain);
+
 void unfiltered_remove(struct unfiltered *unfiltered, struct client_key client, const char *plain);
 
 /* The client's session has ended, or is a new one. */
