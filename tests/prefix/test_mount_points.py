@@ -3,6 +3,7 @@
 and a copy that was meant to have one arrives filtered, under its real topic. Each case fails if the broker dies."""
 
 import os
+import resource
 import shutil
 import socket
 import struct
@@ -183,6 +184,22 @@ def test_a_file_that_only_root_can_read_may_have_one(monkeypatch, mode, code):
         (broker.folder / 'mosquitto.conf').chmod(0o600)
         broker.reload_files()  # the broker cannot read it either
         assert client.codes('?.v>2/t') == [code]
+
+
+def test_prefixes_go_on_while_the_broker_cannot_open_files():
+    with PrefixBroker('log_dest topic\n') as broker:
+        reader = broker.client('?sql:TRUE/$SYS/broker/log/#', name='reader', qos=0)
+        client = broker.client('?.v>1/t')
+        limits = resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (32, limits[1]))
+        crowd = [open_socket(broker.address) for _ in range(32)]
+        broker.settle()
+        resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, limits)
+        assert any(b'Unable to accept' in message.payload for message in reader.messages())
+        for link in crowd:
+            link.close()
+        broker.send('t', 2)
+        assert client.got() == [('?.v>1/t', 2)]
 
 
 def test_a_bridge_that_has_inherited_one_forwards_a_hidden_topic():
