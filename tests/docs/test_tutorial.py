@@ -120,6 +120,19 @@ def test_a_throttle(terminals):
     assert terminals.printed() == newest
 
 
+def test_an_alarm_and_a_watchdog(terminals):
+    subscribe, publish, output = manual.examples('tutorial-becomes')
+    terminals.subscribe(subscribe)
+    terminals.run_clients(publish)
+    assert terminals.printed() == output
+    subscribe, output = manual.examples('tutorial-silent')
+    terminals.subscribe(subscribe)
+    terminals.run_clients(publish)
+    assert terminals.printed() == ''
+    terminals.wait(10)
+    assert terminals.printed() == output
+
+
 @pytest.mark.parametrize('is_slow_reader', [False, True])
 def test_an_alarm_survives_a_crash(terminals, is_slow_reader):
     subscribe, publish, crash, start, come_back, output = manual.examples('tutorial-alarm')

@@ -38,7 +38,7 @@ HANGING = PROGRAM.replace(
 TWO_STEPS = PROGRAM.replace(
     'console.log(job)', "console.log(job); await client.publishAsync('step', '', { qos: 1 }); console.log(job)"
 )
-WITH_LOGIN = THROWING.replace('port: 1883', "port: 1883, username: 'w1', password: 'secret'")
+WITH_LOGIN = THROWING.replace('port: 11883', "port: 11883, username: 'w1', password: 'secret'")
 
 skip_without('node')
 if not MODULES.exists():
@@ -83,7 +83,7 @@ class Site(Process):
         self.start()
 
     def run(self, command):
-        arguments = ['sh', '-c', f'exec {command.strip()} -h 127.0.0.1 -p {self.port}']
+        arguments = ['sh', '-c', f'exec {command.strip()} -h 127.0.0.1'.replace('11883', str(self.port))]
         subprocess.run(arguments, cwd=self.folder, env=os.environ | {'PATH': PATH}, check=True, timeout=PATIENCE_S)
 
     def collect_failures(self, until):
@@ -111,7 +111,7 @@ class Site(Process):
 class Worker(Process):
     def __init__(self, site, command, program=PROGRAM, answer='ready'):
         self.log, self.jobs = Log(), set()
-        (site.folder / 'worker.js').write_text(program.replace('1883', str(site.port)))
+        (site.folder / 'worker.js').write_text(program.replace('11883', str(site.port)))
         process = subprocess.Popen(
             shlex.split(command),
             cwd=site.folder,
@@ -250,6 +250,16 @@ def test_a_failed_job_stays_queued_if_its_publish_is_denied(tmp_path):
     worker.log.await_line('Not authorized')
     Worker(site, STARTS[0])
     site.await_only({BAD_JOB + '\n'})
+
+
+def test_the_rights_of_a_worker(tmp_path):
+    (tmp_path / 'acl').write_text('topic write orders\nuser w1\n' + manual.example('workers-acl'))
+    site = Site(f'acl_file {tmp_path}/acl\n')
+    site.collect_failures('-u w1 -E')
+    Worker(site, STARTS[0], WITH_LOGIN)
+    site.publish(BAD_JOB)
+    site.await_only(site.order(3))
+    assert site.collect_failures('-u w1 -C 1') == [BAD_JOB]
 
 
 def test_a_job_that_never_ends_counts_as_failed(site):

@@ -116,7 +116,7 @@ def test_with_the_drop_in_the_broker_outlasts_a_busy_port(machine):
 
 
 def test_a_watchdog_survives_a_jump_of_the_clock(machine):
-    client = manual.example('recommended-client').strip().replace('silent:15m', 'silent:10s')
+    client = manual.example('recommended-client').strip().replace(' -p 11883', '').replace('silent:15m', 'silent:10s')
     install(machine)
     machine.run(f'{client} -E; {client} -i week -x 604800 -E')
     machine.run(f'{PUBLISH} -t freezer/1 -m cold; sudo date -s "+1 year"')

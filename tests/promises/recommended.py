@@ -12,7 +12,7 @@ BROKER_LINES = manual.example('recommended-configuration')
 UPGRADES = 'upgrade_outgoing_qos true' in BROKER_LINES.splitlines()
 
 COMMAND = manual.example('recommended-client').removeprefix('mosquitto_sub ')
-OPTIONS = dict(getopt.getopt(shlex.split(COMMAND), 'V:vq:ci:t:')[0])
+OPTIONS = dict(getopt.getopt(shlex.split(COMMAND), 'p:V:vq:ci:t:')[0])
 QOS = int(OPTIONS.get('-q', 0))
 assert OPTIONS.get('-V') == '5' and {'-c', '-i'} <= set(
     OPTIONS
