@@ -1,16 +1,19 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An operator goes back, and forward again. 1.5.0 skips the lines with what alarms have learnt. 1.10.0 has other names for
-share groups, and no $correlation_data. 1.12.0 lacks some forms of SQL, and 1.13.0 Protobuf."""
+share groups, and no $correlation_data. 1.12.0 lacks some forms of SQL, 1.13.0 Protobuf, and 1.14.0 prefixes."""
 
 import json
 from collections.abc import Iterator
+from itertools import product
 
 import builds
 from broker_histories import PLAIN, RECOMMENDED
 from builds import Build
 from on_brokers import History, Step
+from process import STORES
 
 VERSION_1_5_0, VERSION_1_10_0, VERSION_1_12_0, VERSION_1_13_0 = '92079e5d', 'd16ed0f4', '0792dba8', '273adec9'
+VERSION_1_14_0 = 'e507a085'
 SUBSCRIPTIONS = [
     'washer?becomes&skip:first&$payload<5',
     'motor?becomes&partial&.t>80&.mode=run',
@@ -138,8 +141,49 @@ def faults_of_protobuf(new: Build) -> Iterator[str]:
             yield f'{name}: {found}'
 
 
+def faults_of_prefixes(new: Build) -> Iterator[str]:
+    old = builds.build(VERSION_1_14_0).plugin
+    back, forward = ('restart', old), ('restart', new.plugin)
+    without: Step = ('subscribe', 'c', ['plain', 'last?$payload=yes'])
+    first: Step = ('subscribe', 'c', ['?$payload=yes/plain', '?get:.v/first'])
+    ended: list[Step] = [('unsubscribe', 'c', text) for text in first[2]]
+    publish: list[Step] = [
+        ('publish', 'plain', b'yes'),
+        ('publish', 'plain', b'other'),
+        ('publish', 'last', b'no'),
+        ('publish', 'first', b'{"v":7}'),
+        ('publish', 'last', b'yes'),
+    ]
+    rows: list[tuple[str, list[Step], str]] = [
+        ('1.14.0 starts if there is no prefix', [without, back], '2 times granted 1 | yes | other | yes'),
+        (
+            'it refuses a prefix, and loses nothing',
+            [without, first, ('fail_with', old, 'it has version 4')],
+            '4 times granted 1 | 2 times yes | other | 7 | yes',
+        ),
+        (
+            'it starts after the last UNSUBSCRIBE and a restart',
+            [without, first, *ended, forward, back],
+            '4 times granted 1 | yes | other | yes',
+        ),
+        (
+            'after the upgrade, a client adds prefixes',
+            [back, without, forward, without, first, forward],
+            '6 times granted 1 | 2 times yes | other | 7 | yes',
+        ),
+    ]
+    for (name, steps, expected), store in product(rows, STORES):
+        try:
+            result = History(PLAIN._replace(store=store), [*steps, ('connect', 'c'), *publish]).result(new)
+        except ChildProcessError as error:
+            result = str(error)
+        if result != expected:
+            yield f'{name}, with {store}: {result}'
+
+
 def faults(new: Build) -> Iterator[str]:
     yield from faults_of_alarms(new)
     yield from faults_of_filters(new)
     yield from faults_of_sql(new)
     yield from faults_of_protobuf(new)
+    yield from faults_of_prefixes(new)

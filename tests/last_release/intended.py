@@ -6,7 +6,9 @@ changelog announces it. The test runs each example with both builds. A key hides
 one shape of input.
 """
 
+from broker_histories import PLAIN
 from difference import REFUSED, Intended
+from on_brokers import History
 from through_grep import Grep
 
 INTENDED: list[Intended] = [
@@ -32,6 +34,14 @@ INTENDED: list[Intended] = [
         Grep('sql:FLOOR(EPOCH(.t)) MOD 60 = 7', ['{"t":"2026-01-01T08:00:07.250Z"}'], ('-c',)),
         REFUSED,
         '1',
+        [],
+    ),
+    Intended(
+        'new',
+        'the filter can come first',
+        History(PLAIN, [('subscribe', 'c', ['?$payload=on/t']), ('publish', 't', b'off'), ('publish', 't', b'on')]),
+        f'{REFUSED} 0x87',
+        'granted 1 | on',
         [],
     ),
 ]

@@ -163,6 +163,10 @@ class Player:
             )[-1]
             self.events[client].append(Event(f'{GRANTED} {code}' if code <= 2 else f'{REFUSED} {code:#x}'))
 
+    def unsubscribe(self, client: str, text: str) -> None:
+        self.connect(client)
+        self.connections[client].unsubscribe(text)
+
     def write(self, name: str, content: bytes) -> None:
         (self.broker.folder / name).write_bytes(content)
 
@@ -173,13 +177,26 @@ class Player:
         for client in list(self.connections):
             self.leave(client)
 
-    def restart(self, other_plugin: str = '') -> None:
+    def stop(self) -> None:
         self.leave_all()
-        if other_plugin:
-            self.broker.configuration = self.setting.configuration(str(self.broker.folder), other_plugin)
         self.broker.process.terminate()
         self.publisher.socket.close()  # wakes a broker that was about to sleep
         self.broker.await_exit()
+
+    def restart(self, other_plugin: str = '') -> None:
+        self.stop()
+        if other_plugin:
+            self.broker.configuration = self.setting.configuration(str(self.broker.folder), other_plugin)
+        self.start()
+
+    def fail_with(self, other_plugin: str, words: str) -> None:
+        """The broker must not start with that plugin, and must log `words`. Then it starts with the present one."""
+        self.stop()
+        present = self.broker.configuration
+        self.broker.configuration = self.setting.configuration(str(self.broker.folder), other_plugin)
+        if self.broker.try_start() or self.broker.process.wait() == 0 or words not in self.broker.log():
+            raise ChildProcessError(f'no failed start says "{words}"')
+        self.broker.configuration = present
         self.start()
 
 
