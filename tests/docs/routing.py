@@ -10,7 +10,7 @@ import subprocess
 import manual
 from stage import Broker, Log, Process
 
-NAMES = ['hot', 'cold', 'any']
+NAMES = ['any', 'hot', 'cold']
 TOPIC = 'sensor/1/temperature'
 SETTINGS = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_mqtt3 filter\npersistence true\n'
 

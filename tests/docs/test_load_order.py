@@ -38,7 +38,7 @@ def follow(folder, advice, lines):
     """Take only the steps that the advice names."""
     words = ' '.join(advice.replace('`', '').split())
     assert re.search(r"(Put these lines at|filter's lines to) the top of \S*mosquitto.conf", words), words
-    if 'If you have per_listener_settings, move that line above them' in words:
+    if re.search('per_listener_settings(, move that line above them| must come before them)', words):
         lines = PER_LISTENER + lines
         for file in folder.rglob('*.conf'):
             file.write_text(file.read_text().replace(PER_LISTENER, ''))

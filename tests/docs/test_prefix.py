@@ -14,9 +14,11 @@ from stage import ROOT
 PYTHONS = [sys.executable, ROOT / '.deps/paho/bin/python']
 
 
-def start_program(broker, python, changes=()):
+def start_program(broker, python, changes=(), awaited='Sending SUBACK to callbacks'):
     skip_without(str(python))
     code = manual.example('prefix-python')
+    if python == sys.executable:  # it may have Paho 1
+        changes = [*changes, ('mqtt.CallbackAPIVersion.VERSION2, ', '')]
     for old, new in [('1883', str(broker.port)), *changes]:
         assert old in code
         code = code.replace(old, new)
@@ -24,7 +26,7 @@ def start_program(broker, python, changes=()):
     path.write_text(code)
     program = Program(python, '-u', path)
     program.start()
-    broker.log.await_line('Sending SUBACK to callbacks')
+    broker.log.await_line(awaited)
     return program
 
 
@@ -60,6 +62,25 @@ def test_messages_that_were_queued_across_a_restart_reach_their_callbacks(python
     broker.publish(*PAYLOADS, topic=TOPIC)
     program.start()
     assert by_callback(program.calls(broker)) == by_callback(CALLS * 2)
+
+
+def test_filters_can_be_added_to_a_session_from_before_a_restart():
+    broker = start_broker()
+    before = broker.connect('callbacks')
+    before.subscribe('sensor/+/temperature', 1)
+    before.disconnect()
+    restart(broker)
+    broker.log.lines.clear()
+    check_calls(broker, start_program(broker, sys.executable))
+
+
+@pytest.mark.parametrize('python', PYTHONS, ids=['debian', 'paho2'])
+def test_the_program_logs_in_or_says_that_it_is_refused(python):
+    broker = start_broker()
+    login = ('# client.username_pw_set', 'client.username_pw_set')
+    program = start_program(broker, python, [login], awaited='not authorised')
+    program.log.await_line('The connection was refused: Not authorized')
+    start_program(broker, python, [login, ('PASSWORD', 'user #password%')])
 
 
 def test_a_callback_for_all_topics_also_gets_the_messages_with_a_prefix():

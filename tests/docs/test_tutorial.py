@@ -90,6 +90,12 @@ def test_a_filter(terminals, name):
     assert terminals.printed() == output
 
 
+def test_later_pages_can_read_sys(terminals):
+    terminals.wait(11)
+    check = terminals.start(manual.example('install-check').strip() + ' -p 11883')
+    assert check.stdout.read() == '1\n'
+
+
 def test_an_acl_also_in_a_share_group(terminals):
     allow, subscribe, publish, output, join = manual.examples('tutorial-acl')
     terminals.run('echo pattern read end >> /tmp/tutorial/acl')
