@@ -71,7 +71,9 @@ def test_filters_can_be_added_to_a_session_from_before_a_restart():
     before.disconnect()
     restart(broker)
     broker.log.lines.clear()
-    check_calls(broker, start_program(broker, sys.executable))
+    program = start_program(broker, sys.executable)
+    assert not broker.log.having('refused')
+    check_calls(broker, program)
 
 
 @pytest.mark.parametrize('python', PYTHONS, ids=['debian', 'paho2'])
