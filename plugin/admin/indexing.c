@@ -49,7 +49,7 @@ static bool warn_of_ordinary(const struct store *store) {
             char topic[LOG_TEXT_BYTES];
             log_warning(
                 "the indexed topic filter '%s' also has %u subscribers that are not indexed. If another plugin "
-                "kicks thousands of its clients, as dynamic security does when a role changes, the broker pauses "
+                "kicks thousands of its clients, as dynamic security does when a role changes, the broker can pause "
                 "for seconds. docs/indexed.md says which subscriptions are not indexed. The default filter "
                 "sql:TRUE indexes those without a filter, from their next SUBSCRIBE on.",
                 log_text(topic, section->text), (unsigned)section->index->n_ordinary);
@@ -85,7 +85,7 @@ static bool decide(struct indexing *indexing) {
         store_index_set_topics(indexing->store, NULL);
         return true;
     }
-    if (!indexing->self_check->has_passed && indexing->self_check->failure == NULL) {
+    if (indexing->may_lend && !indexing->self_check->has_passed && indexing->self_check->failure == NULL) {
         return false;
     }
     const char *obstacle = find_obstacle(indexing);

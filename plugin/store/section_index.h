@@ -21,11 +21,15 @@ struct loans {
     uint32_t n_deliveries; /* that have passed the begin marker of the section, but not the last of these markers */
 };
 
+/* See readded.h. */
+enum end_marker { END_STAYS, END_WILL_MOVE, END_MOVES };
+
 /* It exists as long as the section has indexed subscriptions. */
 struct section_index {
     struct filter_index filters;
     struct loans loans;
     uint64_t n_searches; /* messages that count as held back for each subscription that was not lent */
+    enum end_marker end_marker;
     uint32_t n_subscriptions;
     uint32_t n_ordinary; /* subscribers of its topic filter that are not indexed, at the last count (indexing.h) */
     uint32_t user;       /* of the newest subscription. It is charged if the markers must be placed again */
@@ -36,7 +40,8 @@ struct stand_in {
     struct subscription *prev; /* utlist, in filed->subscriptions */
     struct subscription *next;
     bool is_lent;
-    char text[]; /* in the broker, NUL-terminated */
+    bool is_readded; /* READ was about a real subscription that another plugin has added (readded.h) */
+    char text[];     /* in the broker, NUL-terminated */
 };
 
 #endif

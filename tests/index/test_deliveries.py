@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An indexed subscription gets the same messages as an ordinary one."""
 
+import itertools
 import json
 
 import mqtt
@@ -196,13 +197,25 @@ def test_another_plugin_cannot_remove_it():
         assert got(device) == ['one']
 
 
-def test_it_keeps_its_filter_if_another_plugin_adds_it():
+@pytest.mark.parametrize('other', [[], ['cmd/#'], ['#'], ['$share/{}/cmd']])
+@pytest.mark.parametrize('comes_first', [False, True])
+def test_it_keeps_its_filter_if_another_plugin_adds_it(other, comes_first):
+    """The clients also have another subscription, which the broker serves before or after the added one."""
     with Fleet() as fleet:
-        device = fleet.worker('c', ONE)
-        fleet.send('one')
-        fleet.command('add c 5 0 cmd')
-        fleet.send('one', 'two')
-        assert got(device) == ['one', 'one']
+        devices = {name: fleet.worker(name, ONE) for name in ('a', 'b', 'untouched')}
+        if not comes_first:
+            fleet.send('none')  # places the end marker
+        for name, text in itertools.product(devices, other):
+            devices[name].subscribe(text.format(name), 1)
+        for _ in range(2):
+            for name in 'a', 'b':
+                fleet.command(f'add {name} 5 0 cmd')
+            for _ in range(2):
+                fleet.send('two', 'one')
+                right = ['two'] * len(other) + ['one'] * (1 + len(other))
+                assert [got(device) for device in devices.values()] == [right] * 3
+            for name in 'a', 'b':
+                fleet.command(f'remove {name} cmd')
 
 
 @pytest.mark.parametrize('store', STORES)

@@ -266,6 +266,13 @@ class Side(Fleet):
             self.command(f'kick {client.name} {self.chance.randrange(2)} {denied}')
             self.drain()
 
+    def do_add_again(self, client):
+        """Another plugin repeats a subscription with the same options."""
+        topic = self.chance.choice(TOPIC_FILTERS)
+        client.subscribe(topic.replace('+', '%2B').replace('#', '%23') + '?.kind=x', 0, 7)
+        self.publish([{'kind': 'y'}], 'a/b')
+        self.command(f'add {client.name} 7 0 {topic}')
+
     def do_change_role(self, _):
         """This kicks all clients."""
         command = self.chance.choice(['addRoleACL', 'removeRoleACL', 'removeRoleACL'])
@@ -331,6 +338,7 @@ class Side(Fleet):
             'leave': 4,
             'publish': 55,
             'kick': 4,
+            'add_again': 3 * (self.mix == 'plain'),
             'reload': 2,
             'change_role': 2 * (self.mix == 'roles'),
             'save': 2 * restarts,
