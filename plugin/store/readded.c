@@ -57,3 +57,11 @@ bool readded_is_read(struct session *session, const char *topic) {
     session_visit(session, topic, consider, &search);
     return search.is_found;
 }
+
+void readded_remove_in_doubt(const struct subscriptions *subscriptions) {
+    for (struct subscription *s = subscriptions_first(subscriptions->sessions); s != NULL; s = subscription_after(s)) {
+        if (s->stand_in != NULL && s->section->is_in_doubt) {
+            (void)broker_tree_remove(s->session->id, s->section->text);
+        }
+    }
+}

@@ -22,4 +22,7 @@ void readded_note(struct subscription *subscription);
 /* Whether a READ outside all markers is about such a subscription. */
 bool readded_is_read(struct session *session, const char *topic);
 
+/* Call this before sections_repair, which would put the begin marker behind such subscriptions. */
+void readded_remove_in_doubt(const struct subscriptions *subscriptions);
+
 #endif

@@ -218,6 +218,19 @@ def test_it_keeps_its_filter_if_another_plugin_adds_it(other, comes_first):
                 fleet.command(f'remove {name} cmd')
 
 
+def test_another_plugin_renews_the_subscriptions_of_all_clients():
+    """That moves the ordinary one out of the markers, so the plugin repairs them."""
+    with Fleet() as fleet:
+        indexed = fleet.worker('indexed', ONE)
+        fleet.worker('ordinary', ONE, qos=NO_LOCAL)
+        fleet.send('none')
+        for name, command in itertools.product(['indexed', 'ordinary'], ['remove {} cmd', 'add {} 5 0 cmd']):
+            fleet.command(command.format(name))
+        for _ in range(3):
+            fleet.send('two', 'one')
+            assert got(indexed) == ['one']
+
+
 @pytest.mark.parametrize('store', STORES)
 @pytest.mark.parametrize('is_offline', [False, True])
 def test_a_kick_shows_the_real_topic_filter(store, is_offline):

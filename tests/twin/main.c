@@ -422,6 +422,10 @@ static void run_mix(const struct mix *mix) {
         run.seed = seed + i;
         /* In doubt, `changed` can deliver through an overlapping subscription (docs/edge-cases.md). */
         run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
+        if (run.is_indexed && has(LATE | ADDS)) {
+            run.mix.features &=
+                ~(unsigned)SHARES; /* any config_file acts as in group-without-rules */
+        }
         run.steps = n_steps();
         good = execute_and_count(worst) && good;
     }
