@@ -28,7 +28,7 @@ enum end_marker { END_STAYS, END_WILL_MOVE, END_MOVES };
 struct section_index {
     struct filter_index filters;
     struct loans loans;
-    uint64_t n_searches; /* messages that count as held back for each subscription that was not lent */
+    uint64_t n_searches; /* each search counts as one dropped copy for all subscriptions, except its matches */
     enum end_marker end_marker;
     uint32_t n_subscriptions;
     uint32_t n_ordinary; /* subscribers of its topic filter that are not indexed, at the last count (indexing.h) */
