@@ -47,6 +47,14 @@ def test_a_user_property_can_still_begin_with_a_question_mark():
     assert tool('match', 'kv:?a=1/t', '?a=1/t').returncode == 0
 
 
+@pytest.mark.parametrize('text', ['?a=1/', '?a=/t', '?a/b=1', '?a=1/t?b', '?a=1/x#', '?a=1/$share/g/t'])
+def test_an_expression_that_is_not_a_valid_subscription_stays_an_expression(text):
+    matched = tool('match', text, text)
+    assert matched.returncode == 0
+    assert '--subscription' in matched.stderr
+    assert tool('check', '--subscription', text).returncode == 1
+
+
 @pytest.mark.parametrize(
     'subscription, spot, words',
     [

@@ -14,6 +14,14 @@ from through_grep import Grep
 INTENDED: list[Intended] = [
     Intended(
         'corrected',
+        'a valid subscription whose filter comes first was read as a condition on a User Property that begins with ?',
+        Grep('?a=1/t', ['{"topic":"t","payload":"1","properties":{"user-properties":[{"a":"1"}]}}'], ('-c',)),
+        '0 | exit 1',
+        '1',
+        [],
+    ),
+    Intended(
+        'corrected',
         "a time in Go's spelling was unknown, although it has an offset",
         Grep("sql:.t >= '2023-01-01'", ['{"t":"2023-10-22 14:58:58 +0000 UTC"}'], ('-c',)),
         '0 | exit 1',
