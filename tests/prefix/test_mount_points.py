@@ -90,6 +90,19 @@ def test_a_reload_adds_one_and_logs_to_a_topic(tmp_path):
         assert any(b'empty.conf' in message.payload for message in client.messages())
 
 
+def test_the_files_are_not_read_for_each_copy_of_a_log_line():
+    def reads(broker):
+        with open(f'/proc/{broker.process.pid}/io') as counts:
+            return int(dict(line.split(': ') for line in counts)['syscr'])
+
+    with PrefixBroker('log_dest topic\n') as broker:
+        clients = [broker.client('?sql:TRUE/$SYS/broker/log/#', name=f'c{n}', qos=0) for n in range(30)]
+        before = reads(broker)
+        broker.client(name='logged')
+        assert reads(broker) - before < len(clients)
+        assert all(any(b'logged' in message.payload for message in client.messages()) for client in clients)
+
+
 def test_a_second_listener_with_the_same_port():
     port = new_port()
     with PrefixBroker(listener(port)) as broker:
