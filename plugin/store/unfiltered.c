@@ -18,7 +18,8 @@ enum {
     HASHED_ID_BYTES = 256, /* the broker's hash covers the rest */
     SMALL_TABLE = 8,       /* slots; a table up to this size may be full */
     MAX_LEVELS = 256,      /* the broker accepts about 200 */
-    MAX_STEPS = 4096,      /* of one search by topic */
+    MAX_STEPS = 4096,      /* of one search by topic, … */
+    MAX_PROBES = 1 << 18,  /* … and the slots that it reads: the share groups of one topic filter fill a long run */
 };
 
 struct unfiltered_client {
@@ -367,16 +368,16 @@ struct search {
     const uint64_t *levels; /* the hashes of the topic's levels */
     size_t n_levels;
     bool is_reserved; /* the topic begins with '$', so no wildcard matches its first level */
-    size_t n_steps;
+    size_t n_steps, n_probes;
     unfiltered_visit_fn *visit;
     void *user;
 };
 
 /* Visit the subscriptions to one topic filter: the unshared one, and those in share groups. */
-static void visit_topic_filter(const struct search *search, uint64_t hash, uint64_t rank) {
+static void visit_topic_filter(struct search *search, uint64_t hash, uint64_t rank) {
     const uint64_t topic_hash = finish(hash);
     const size_t mask = capacity_of(search->table) - 1;
-    for (size_t i = 0; i <= mask; i++) {
+    for (size_t i = 0; i <= mask && ++search->n_probes <= MAX_PROBES; i++) {
         const struct unfiltered_subscription *slot = &search->table->slots[(topic_hash + i) & mask];
         if (slot->topic_hash == 0) {
             return;
