@@ -245,6 +245,28 @@ def test_a_kick_shows_the_real_topic_filter(store, is_offline):
         assert fleet.index()['subscriptions'] == 1
 
 
+def test_a_message_directly_after_the_kick_of_an_offline_client():
+    """Such a kick has no event at its end, so the broker still has the real subscription."""
+    with Fleet() as fleet:
+        fleet.worker('c', ONE).leave()
+        fleet.send('none')
+        packets = [
+            mqtt.publication('cmd', b'{"d":"%s"}' % d, qos=2, packet_id=n) for n, d in [(1, b'two'), (2, b'one')]
+        ]
+        releases = [packet[-4:] for packet in packets]
+        fleet.publisher.ping(b''.join(packet[:-4] for packet in packets))
+        fleet.publisher.ping(mqtt.publication('$CONTROL/test/v1', b'kick c 1') + b''.join(releases))
+        assert got(fleet.worker('c')) == ['one']
+
+
+def test_a_persistence_plugin_is_told_the_real_topic_filter():
+    with Fleet(store='sqlite') as fleet:
+        fleet.command('log-deletes')
+        fleet.worker('c', ONE).leave()
+        fleet.worker('c', clean_start=True)
+        assert 'delete cmd of c' in fleet.log()
+
+
 def test_lost_hidden_sessions():
     with Fleet() as fleet:
         device = fleet.worker('c', ONE, expiry_s=0)

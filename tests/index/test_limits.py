@@ -15,20 +15,23 @@ from fleet import ONE, Fleet, got
 from stage import new_port
 from work_queue import seeds
 
+MEMORY_LIMIT = 9_000_000
 
-def limited(n_devices, limit):
+
+def limited(n_devices):
     """The devices are offline and have QoS 0, so their copies need no memory."""
-    fleet = Fleet(f'sys_interval 0\nmemory_limit {limit}\n', options='plugin_opt_sys_interval 0\n')
+    settings = f'sys_interval 0\nmemory_limit {MEMORY_LIMIT}\nmax_packet_size {MEMORY_LIMIT}\n'
+    fleet = Fleet(settings, options='plugin_opt_sys_interval 0\n')
     for k in range(n_devices):
         fleet.worker(f'c{k}', f'cmd?tag:all||d{k}', qos=0).leave()
     fleet.publish([0], 'kept', retain=True)  # the broker would exit if it had to make its table of messages anew
     return fleet
 
 
-def is_acknowledged(fleet, topic, size, tag='', retain=False):
+def is_acknowledged(fleet, size, tag):
     publisher = fleet.worker('sender', expiry_s=0)
     with contextlib.suppress(ConnectionError):
-        publisher.ping(mqtt.publication(topic, b'x' * size, [('TAGS', tag)], retain, 1))
+        publisher.ping(mqtt.publication('cmd', b'x' * size, [('TAGS', tag)], qos=1))
         publisher.leave()
     publisher.socket.close()
     return publisher.answers.get(mqtt.PUBACK, b'\0\1\x80')[2:3] < b'\x80'
@@ -37,35 +40,35 @@ def is_acknowledged(fleet, topic, size, tag='', retain=False):
 def try_command(fleet, size, tag, n_matches):
     """Returns whether it was acknowledged, and whether the loans have failed."""
     fleet.control('resetStats')
-    has_ack = is_acknowledged(fleet, 'cmd', size, tag)
+    has_ack = is_acknowledged(fleet, size, tag)
     counts = fleet.control('getStats')['messages']
     assert counts['passed'] == n_matches * has_ack, size
     return has_ack, counts['undecided'] > 0
 
 
+def largest_payload(fleet, tag, n_matches):
+    low, high = 0, MEMORY_LIMIT
+    while high - low > 8:
+        middle = (low + high) // 2
+        low, high = (middle, high) if try_command(fleet, middle, tag, n_matches)[0] else (low, middle)
+    return low
+
+
 def test_a_message_is_acknowledged_only_if_all_its_loans_had_memory():
-    with limited(20, 3_000_000) as fleet:
-        low, high = 1000, 3_000_000
-        while high - low > 8:
-            middle = (low + high) // 2
-            low, high = (middle, high) if try_command(fleet, middle, 'all', 20)[0] else (low, middle)
-        outcomes = {try_command(fleet, size, 'all', 20) for size in range(low - 64, low + 640, 16)}
+    with limited(20) as fleet:
+        largest = largest_payload(fleet, 'all', 20)
+        outcomes = {try_command(fleet, size, 'all', 20) for size in range(largest - 64, largest + 640, 16)}
         assert outcomes == {(True, False), (False, True)}
         assert try_command(fleet, 10, 'all', 20) == (True, False)
 
 
 def test_the_broker_survives_when_its_table_of_groups_must_grow():
-    with limited(2000, 15_000_000) as fleet:
-        n = 0
-        for size in 500_000, 10_000:
-            while try_command(fleet, size + 30_000, 'd7', 1)[0]:
-                assert is_acknowledged(fleet, f'fill/{n}', size, retain=True)
-                n += 1
-        assert is_acknowledged(fleet, f'fill/{n - 1}', 0, retain=True)
-        assert try_command(fleet, 1, 'all', 2000) == (False, True)
-        while not try_command(fleet, 1, 'all', 2000)[0]:
-            n -= 1
-            assert is_acknowledged(fleet, f'fill/{n}', 0, retain=True)
+    """Smaller payloads leave room for more and more loans, so memory runs out at each size of that table."""
+    with limited(1000) as fleet:
+        largest = largest_payload(fleet, 'd7', 1)
+        outcomes = [try_command(fleet, size, 'all', 1000) for size in range(largest, largest - 200_000, -1000)]
+        assert outcomes.count((False, True)) > 50
+        assert try_command(fleet, 10, 'all', 1000) == (True, False)
 
 
 # ---- deliveries that interrupt each other ----
