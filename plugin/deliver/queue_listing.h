@@ -26,8 +26,12 @@ struct listed_message {
     uint32_t n_candidates;
     uint32_t n_listed;
     bool is_guess;
-    struct listed_message *earlier; /* the saved message before it with the same fingerprint */
     struct listed_message *prev, *next;
+
+    /* A saved message, among those with its fingerprint. */
+    struct listed_message *earlier; /* the one before it */
+    uint32_t n_above_qos0;          /* how many up to this one have a copy with QoS 1 or 2 */
+    uint32_t n_unrecognized;        /* in the last one: how many listed messages are still to be found among them */
 };
 
 /* Empty when zeroed. If memory runs out, some copies lose their prefix. */
