@@ -181,6 +181,13 @@ def test_a_kick_removes_all_subscriptions_to_a_denied_topic_filter():
         assert broker.client().got() == [('?.v>1/t', 3), ('?.v>2/t', 3)]
 
 
+def test_a_kick_frees_a_dollar_topic_for_a_prefix():
+    with PrefixBroker(COMMANDS) as broker:
+        broker.client('$data/t', 'u')
+        broker.command('kick c 0 $data/t')
+        assert broker.client().codes('?.v>1/$data/t') == [1]
+
+
 def test_switched_to_deliver_it_keeps_the_prefix():
     with PrefixBroker('plugin_opt_enabled deliver\n') as broker:
         client = broker.client('?.v>5/t', '?.v>6/t', '$share/g/?.v>7/t')
