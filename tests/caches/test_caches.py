@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The same random history must give the same deliveries with and without the plugin's caches."""
+"""The same random history must give the same deliveries with and without the plugin's caches.
+
+About one history in 300 differs even between two runs of one build, as that of seed 750969995 does: a client with
+overlapping throttles gets one copy more or less. So first repeat a failure with the plugin on both sides.
+"""
 
 import contextlib
 import json
