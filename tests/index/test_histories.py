@@ -269,9 +269,10 @@ class Side(Fleet):
     def do_add_again(self, client):
         """Another plugin repeats a subscription with the same options."""
         topic = self.chance.choice(TOPIC_FILTERS)
-        client.subscribe(topic.replace('+', '%2B').replace('#', '%23') + '?.kind=x', 0, 7)
+        identifier = 7 if client.version == 5 else 0  # MQTT 3 cannot send one
+        client.subscribe(topic.replace('+', '%2B').replace('#', '%23') + '?.kind=x', 0, identifier)
         self.publish([{'kind': 'y'}], 'a/b')
-        self.command(f'add {client.name} 7 0 {topic}')
+        self.command(f'add {client.name} {identifier} 0 {topic}')
 
     def do_change_role(self, _):
         """This kicks all clients."""
