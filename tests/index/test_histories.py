@@ -14,6 +14,7 @@ import signal
 import socket
 import sqlite3
 import struct
+from collections import Counter
 from contextlib import closing, suppress
 from itertools import groupby
 
@@ -64,7 +65,7 @@ class Client(Connection):
 
     def __init__(self, address, name, version=5, clean=True, expiry_s=0, will=None):
         self.socket, self.unread, self.answers = open_socket(address), b'', {}
-        self.name, self.version, self.is_open, self.packets = name, version, True, []
+        self.name, self.version, self.will, self.is_open, self.packets = name, version, will, True, []
         body = mqtt.text('MQTT') + bytes([version, 2 * clean | 12 * bool(will), 0, 0])
         body += self.properties(mqtt.session_expiry(expiry_s)) + mqtt.text(name)
         if will:
@@ -144,7 +145,7 @@ class Side(Fleet):
 
     def __init__(self, mix, has_index):
         self.mix, self.has_index, self.clients, self.connections, self.old_state = mix, has_index, {}, [], None
-        self.n_matches, self.saved_rows = 0, []
+        self.n_matches, self.saved_rows, self.late_wills = 0, [], Counter()
         super().__init__(
             'max_inflight_messages 0\n' + MIXES[mix].get('lines', ''),
             ['#'] * has_index,
@@ -188,7 +189,7 @@ class Side(Fleet):
         rows = {key: {name: row[name] for name in row.keys() - ignored} for key, row in self.rows().items()}
         self.n_matches += self.index()['matches']
         self.control('resetStats')
-        return rows, self.saved_rows
+        return rows
 
     # ---- what is drawn ----
 
@@ -224,6 +225,8 @@ class Side(Fleet):
         chance = self.chance
         clean = chance.random() < (0.2 if 'restarts' in MIXES[self.mix] else 0.6)
         will = self.payload() if chance.random() < 0.4 and self.mix != 'roles' else None
+        old = self.clients.get(name)
+        self.late_wills[name] += bool(clean and old and old.is_open and old.will)
         client = self.connect(name, chance.choice([5, 5, 4]), clean, chance.choice([0, 9999, 9999]), will)
         if chance.random() < 0.7:
             self.do_subscribe(client)
@@ -251,12 +254,12 @@ class Side(Fleet):
 
     def do_publish(self, client):
         chance = self.chance
-        qos, numbers = chance.randrange(3), range(1, chance.randint(2, 5))
+        qos, numbers, packets = chance.randrange(3), range(1, chance.randint(2, 5)), b''
         for number in numbers:
             tags = [f't{chance.randrange(12)}' for _ in range(chance.choice([0, 1, 1, 1, 2]))]
             topic = chance.choice(['a/b'] * 5 + ['a/c', 'a'])
-            client.write(client.publication(topic, self.payload(), qos, chance.random() < 0.2, number, tags))
-        client.send()
+            packets += client.publication(topic, self.payload(), qos, chance.random() < 0.2, number, tags)
+        client.send(packets)  # in one piece: a TICK between them would decide whether changed: defers a copy
         if qos == 2:  # these deliveries follow each other without an event
             client.send(b''.join(mqtt.packet(mqtt.PUBREL, struct.pack('!H', number)) for number in numbers))
 
@@ -368,6 +371,16 @@ def comparable(taken, step):
     ]
 
 
+def compare_rows(ordinary, indexed, place):
+    """A Clean Start ends the old subscriptions without an event, and then their client's will is published. Indexed ones count
+    that as held back. It shows if the client subscribes to the same filter again."""
+    wanted, found = ordinary.take_rows(), indexed.take_rows()
+    assert (found.keys(), indexed.saved_rows) == (wanted.keys(), ordinary.saved_rows), place
+    for (name, topic), row in wanted.items():
+        surplus = found[name, topic].pop('dropped', 0) - row.pop('dropped', 0)
+        assert found[name, topic] == row and 0 <= surplus <= indexed.late_wills[name], (place, name, topic, surplus)
+
+
 @pytest.mark.parametrize('seed', seeds(1))
 @pytest.mark.parametrize('mix', MIXES)
 def test_the_index_changes_nothing(mix, seed):
@@ -378,5 +391,5 @@ def test_the_index_changes_nothing(mix, seed):
             wanted, found = (comparable(side.take_packets(), step) for side in (ordinary, indexed))
             assert found == wanted, (number, step)
             if number % 20 == 0 and mix != 'log':
-                assert indexed.take_rows() == ordinary.take_rows(), (number, step)
+                compare_rows(ordinary, indexed, (number, step))
         assert indexed.n_matches + indexed.index()['matches'] > 50

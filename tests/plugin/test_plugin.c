@@ -226,9 +226,9 @@ static void test_a_subscription_that_is_removed_after_a_kick(void) {
 
 /* ---- get: for a client with so many filters that the plugin remembers which one applies ---- */
 
-static struct mosquitto *connect_with_group(const char *group) {
+static struct mosquitto *connect_with(const char *first) {
     struct mosquitto *client = broker_connect("c", 5, CLEAN_START | KEEP_SESSION);
-    REQUIRE(broker_subscribe(client, group, 0, 0) == 0 && broker_subscribe(client, "#", 0, 0) == 0,
+    REQUIRE(broker_subscribe(client, first, 0, 0) == 0 && broker_subscribe(client, "#", 0, 0) == 0,
             "subscribe");
     for (char text[] = "0?k=1"; text[0] <= '9'; text[0]++) {
         REQUIRE(broker_subscribe(client, text, 0, 0) == 0, "%s", text);
@@ -238,7 +238,7 @@ static struct mosquitto *connect_with_group(const char *group) {
 
 static struct mosquitto *connect_with_get(void) {
     world_load(NULL, NULL);
-    return connect_with_group("$share/g/a?get:.missing");
+    return connect_with("$share/g/a?get:.missing");
 }
 
 static void deny_group(struct mosquitto *client) {
@@ -269,6 +269,15 @@ static void test_a_denied_get_holds_nothing_back_directly_after_a_kick(void) {
     CHECK(count_copies(A) == 1, "the copy for # is lost");
 }
 
+static void test_a_denied_get_that_is_not_shared_holds_nothing_back(void) {
+    world_load(NULL, NULL);
+    struct mosquitto *client = connect_with("a?get:.missing");
+    CHECK(count_copies(A) == 0, "the message lacks the value");
+    world.denied = "a";
+    broker_kick(client, true);
+    CHECK(count_copies(A) == 1, "the copy for # is lost");
+}
+
 static void test_a_default_get_applies_directly_after_a_kick(void) {
     char path[] = "/tmp/test-plugin-XXXXXX";
     const int file = mkstemp(path);
@@ -278,7 +287,7 @@ static void test_a_default_get_applies_directly_after_a_kick(void) {
     close(file);
     world_load("config_file", path);
     unlink(path);
-    struct mosquitto *client = connect_with_group("$share/g/a?k=2");
+    struct mosquitto *client = connect_with("$share/g/a?k=2");
     REQUIRE(broker_subscribe(client, "a", 0, 0) == 0, "subscribe");
     CHECK(count_copies(A) == 1, "the client's own filter overrides the default get:");
     deny_group(client);
@@ -301,6 +310,7 @@ int main(int argc, char **argv) {
         TEST(test_a_subscription_that_is_removed_after_a_kick),
         TEST(test_get_holds_nothing_back_on_the_next_topic),
         TEST(test_a_denied_get_holds_nothing_back_directly_after_a_kick),
+        TEST(test_a_denied_get_that_is_not_shared_holds_nothing_back),
         TEST(test_a_default_get_applies_directly_after_a_kick),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
