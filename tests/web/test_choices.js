@@ -227,6 +227,10 @@ function checkClausesInSql() {
 }
 
 const cases = {
+    'a named element stays chosen beside a condition on its list'() {
+        publish('senml', '[{"n":"temp","v":20},{"n":"hum","v":40}]');
+        checkExamples([['senml?[*].n=temp', 'senml [n:hum].v', 'condition', {}, 'senml?[*].n=temp&[n:hum].v<40']]);
+    },
     'switches and buttons pass a throttle': () =>
         // prettier-ignore
         checkExamples([
