@@ -231,6 +231,20 @@ const cases = {
         publish('senml', '[{"n":"temp","v":20},{"n":"hum","v":40}]');
         checkExamples([['senml?[*].n=temp', 'senml [n:hum].v', 'condition', {}, 'senml?[*].n=temp&[n:hum].v<40']]);
     },
+    'a constant with a leading zero gets the type of its field'() {
+        for (const [codes, constant] of [
+            [['008', '009'], "'007'"],
+            [['A1'], "'007'"],
+            [['007', 8], "'007'"],
+            [[8, 9], '007'],
+            [[8, 'jammed'], '007'],
+            [['unavailable'], '007'],
+        ]) {
+            publish('codes', JSON.stringify({d: codes.map((code) => ({code, conf: 1}))}));
+            const [same] = outcomeOf('codes?.d[*].code=007', 'codes .d[0].conf', 'condition', {});
+            assert.strictEqual(same, `In the same element: codes?sql:ANY(.d[*].code = ${constant} AND .d[*].conf < 1)`);
+        }
+    },
     'switches and buttons pass a throttle': () =>
         // prettier-ignore
         checkExamples([

@@ -10,16 +10,25 @@
 const jsonConstantInSql = (text) =>
     /^(true|false|-?(0|[1-9]\d{0,14})(\.\d+)?([eE][+-]?\d\d?)?)$/.test(text) ? text.toUpperCase() : inSql(text);
 
+/** The values that a field has in the topics' last messages. @param {string} key of a key-value clause */
+function seenValuesOf(key) {
+    const endOfName = /\w*$/.exec(unescapeKv(key))?.[0] ?? ''; /* saves parsing most other messages */
+    return [...seen.latest.values()]
+        .filter((message) => textIn(message).includes(endOfName))
+        .flatMap(fieldsOf)
+        .filter((field) => [field, inAnyElement(field) ?? field].some((f) => isNameOf(key, f)));
+}
+
 /**
- * Whether a topic's last message has exactly this value in a field.
+ * Whether a field has this very string, or has only strings. Words such as "unavailable" say nothing about its type.
  * @param {string} key of a key-value clause
  * @param {string} text
  */
-const hasSeenValue = (key, text) =>
-    [...seen.latest.values()]
-        .filter((message) => textIn(message).includes(text))
-        .flatMap(fieldsOf)
-        .some((field) => field.value == text && [field, inAnyElement(field) ?? field].some((f) => isNameOf(key, f)));
+function isSeenAsString(key, text) {
+    const known = seenValuesOf(key).filter((field) => !isUnknown(field));
+    const strings = known.filter(({json}) => String(json).startsWith('"'));
+    return strings.some(({value}) => value == text) || (strings.length > 0 && strings.length == known.length);
+}
 
 /**
  * The constant that a JSON field is compared with. `.hour=08` holds for the number 8 and for the string "08", but SQL
@@ -30,7 +39,7 @@ const hasSeenValue = (key, text) =>
 function comparedInSql(key, text) {
     const isNumber = /^[-+]?(\d{1,15}(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i.test(text) && isFinite(Number(text));
     const constant = jsonConstantInSql(text);
-    return isNumber && constant.startsWith("'") && !hasSeenValue(key, text) ? text.replace(/^\+/, '') : constant;
+    return isNumber && constant.startsWith("'") && !isSeenAsString(key, text) ? text.replace(/^\+/, '') : constant;
 }
 
 /** @param {string} key of a key-value clause */
