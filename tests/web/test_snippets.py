@@ -308,6 +308,25 @@ def test_only_a_copy_with_the_filter_last_is_replaced():
     assert browser.text('#replaces') == ''
 
 
+@pytest.mark.parametrize('topic, row', [('$share/g/orders/+', 'Python'), ('$SYS/#', 'Node-RED')])
+def test_two_filters_on_a_dollar_topic_need_two_connections(topic, row):
+    open_page(start().address)
+    open_snippets()
+    offer(topic, '.v>1')
+    earlier = snippet('Subscription' if row == 'Python' else row)
+    copy(row)
+    assert browser.text('#replaces') == ''
+    offer(topic, '.v>2')
+    warning = f'One connection cannot have both this and {earlier}, which you copied before. Use a second connection.'
+    assert browser.text('#replaces') == warning
+    browser.click('#filter-first')
+    says('#result', '?.v>2/')
+    assert browser.text('#replaces') == warning
+    copy('Python')
+    offer(topic, '.v>3')
+    says('#replaces', '?.v>2/')
+
+
 def test_one_target_at_a_time():
     address = start().address + '#topic=orders&filter=.amount>100'
     browser.command('Storage.clearDataForOrigin', origin=address.split('/#')[0], storageTypes='local_storage')

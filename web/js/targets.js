@@ -81,25 +81,27 @@ let offered;
 /** @type {Subscription[]} the subscriptions that were copied in this visit, in any form */
 const copiedBefore = [];
 
+/** Whether a client can have two filters on a topic filter, by putting them first. @param {string} topic */
+const takesTwoFilters = (topic) => !topic.startsWith('$');
+
 /**
  * Warn if an earlier copy has the same topic filter, because a client can have only one of the two.
  * @param {Subscription | undefined} subscription undefined: it is not valid
  */
 function showReplaced(subscription) {
-    const isReplaced = (/** @type {Subscription} */ {topic, text}) =>
+    const isReplaced = (/** @type {Subscription} */ {topic, expression}) =>
         subscription?.isPlain == false &&
-        !subscription.isFirst &&
+        !(subscription.isFirst && takesTwoFilters(topic)) &&
         topic == subscription.topic &&
-        text != subscription.text;
+        expression != subscription.expression;
     const earlier = copiedBefore.filter(isReplaced).at(-1);
     $('replaces').hidden = !earlier;
     if (!earlier) return;
-    show(
-        $('replaces'),
-        'On one connection, this would replace ',
-        make('code', earlier.isPlain ? earlier.topic : earlier.text),
-        ', which you copied before. To have both, choose "Filter first".',
-    );
+    const [problem, advice] = takesTwoFilters(earlier.topic)
+        ? ['On one connection, this would replace ', 'To have both, choose "Filter first".']
+        : ['One connection cannot have both this and ', 'Use a second connection.'];
+    const code = make('code', earlier.isPlain ? earlier.topic : earlier.text);
+    show($('replaces'), problem, code, `, which you copied before. ${advice}`);
 }
 
 /**
@@ -127,13 +129,20 @@ function snippetRow(name, text, help = [], warning = '') {
 const adviceRow = (name, warning, advice) =>
     make('div', {'data-name': name}, make('dt', name), make('dd', make('p.caution', warning), make('p', ...advice)));
 
+/**
+ * Remember a copy, unless its filter comes first and so leaves room for another.
+ * @param {Subscription} subscription
+ * @param {string} row the name of the row that was copied
+ */
+function rememberCopy({topic, filter, isFirst}, row) {
+    const written = subscriptionOf(topic, filter, isFirst || ALWAYS_FILTER_FIRST.includes(row));
+    if (!(written.isFirst && takesTwoFilters(topic))) copiedBefore.push(written);
+}
+
 $('result').onclick = $('uses').onclick = ({target}) => {
     if (!(target instanceof HTMLButtonElement && target.previousSibling)) return;
     copied = target.previousSibling.textContent ?? '';
     copy(target, copied);
-    /* A subscription whose filter comes first is not replaced by another filter. */
-    const row = target.closest('div')?.dataset.name ?? '';
-    if (offered && (offered.isPlain || !(offered.isFirst || ALWAYS_FILTER_FIRST.includes(row))))
-        copiedBefore.push(offered);
+    if (offered) rememberCopy(offered, target.closest('div')?.dataset.name ?? '');
     refresh();
 };
