@@ -281,6 +281,22 @@ def test_says_what_a_target_cannot_do():
         says('#uses', text)
 
 
+def test_trigger_warns_of_a_template():
+    open_page(start().address)
+    open_snippets()
+    choose_target('Trigger or entity')
+    for topic, filter, is_template in (
+        ('t', "sql:$payload LIKE '{%'", True),
+        ('t', '.id={{', True),
+        ('t', '.id={+', True),  # the + is written as %2B
+        ('t/{{', '.v>1', True),
+        ('t', '.id=%7B%7B', False),
+        ('t', '.id={a}', False),
+    ):
+        offer(topic, filter)
+        assert ('as a template' in browser.text('[data-name="Trigger or entity"]')) == is_template, (topic, filter)
+
+
 def test_programs_with_the_filter_first():
     broker = start()
     open_page(broker.address + '#topic=a/%23&filter=.unit=m/s&first=true')
