@@ -309,6 +309,16 @@ def test_programs_with_the_filter_first():
         program.prints(re.escape('?.unit=m%2Fs/a/b {"unit":"m/s"}'))
 
 
+def test_rows_that_need_the_prefix_say_where_it_is_refused():
+    open_page(start().address)
+    open_snippets()
+    for filter, links in ('.v>1', ['refuse this spelling']), ('', []):
+        offer('t', filter)
+        for target in 'Node-RED', 'Telegraf':
+            choose_target(target)
+            assert texts(f'[data-name="{target}"] a[href$="#prefix.md#where-it-is-refused"]') == links, target
+
+
 def test_only_a_copy_with_the_filter_last_is_replaced():
     open_page(start().address)
     open_snippets()
