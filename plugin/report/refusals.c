@@ -67,6 +67,10 @@ static void end_window(struct refusals_client *client) {
 }
 
 void refusals_tick(struct refusals *refusals, time_t now_s) {
+    if (now_s == refusals->swept_at_s) {
+        return; /* a busy broker has a TICK for each packet */
+    }
+    refusals->swept_at_s = now_s;
     for (size_t i = 0; i < REFUSALS_CLIENTS; i++) {
         struct refusals_client *client = &refusals->clients[i];
         if (client->count > 0 && clock_has_passed(WINDOW_S, client->since_s, now_s)) {

@@ -44,6 +44,7 @@ struct refusals {
     struct refusal *kept[REFUSALS_KEPT]; /* a ring; NULL: not used yet */
     uint32_t next;                       /* in the ring: the oldest one */
     struct refusals_client clients[REFUSALS_CLIENTS];
+    time_t swept_at_s; /* when their windows were last checked */
     struct {
         time_t since_s;
         unsigned n;
