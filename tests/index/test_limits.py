@@ -18,9 +18,9 @@ from work_queue import seeds
 MEMORY_LIMIT = 9_000_000
 
 
-def limited(n_devices):
+def limited(n_devices, limit=MEMORY_LIMIT):
     """The devices are offline and have QoS 0, so their copies need no memory."""
-    settings = f'sys_interval 0\nmemory_limit {MEMORY_LIMIT}\nmax_packet_size {MEMORY_LIMIT}\n'
+    settings = f'sys_interval 0\nmemory_limit {limit}\nmax_packet_size {MEMORY_LIMIT}\n'
     fleet = Fleet(settings, options='plugin_opt_sys_interval 0\n')
     for k in range(n_devices):
         fleet.worker(f'c{k}', f'cmd?tag:all||d{k}', qos=0).leave()
@@ -62,9 +62,14 @@ def test_a_message_is_acknowledged_only_if_all_its_loans_had_memory():
         assert try_command(fleet, 10, 'all', 20) == (True, False)
 
 
-def test_the_broker_survives_when_its_table_of_groups_must_grow():
+@pytest.mark.parametrize('first_limit', [MEMORY_LIMIT, 4 * MEMORY_LIMIT])
+def test_the_broker_survives_when_its_table_of_groups_must_grow(first_limit):
     """Smaller payloads leave room for more and more loans, so memory runs out at each size of that table."""
-    with limited(1000) as fleet:
+    with limited(1000, first_limit) as fleet:
+        assert is_acknowledged(fleet, MEMORY_LIMIT - 100, 'all') == (first_limit > MEMORY_LIMIT)
+        lines = (fleet.folder / 'mosquitto.conf').read_text()
+        fleet.write('mosquitto.conf', lines.replace(f'memory_limit {first_limit}', f'memory_limit {MEMORY_LIMIT}'))
+        fleet.reload()
         largest = largest_payload(fleet, 'd7', 1)
         outcomes = [try_command(fleet, size, 'all', 1000) for size in range(largest, largest - 200_000, -1000)]
         assert outcomes.count((False, True)) > 50
