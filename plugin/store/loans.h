@@ -36,6 +36,9 @@ struct lending lending_begin(struct sections *sections, struct section *section)
 void lending_add(struct lending *lending, struct subscription *subscription);
 bool lending_end(struct lending *lending) __attribute__((warn_unused_result));
 
+/* The subscription of the entry at this place in the broker's order. NULL: that is a marker, or the list is shorter. */
+struct subscription *loans_at(const struct section *section, uint32_t place);
+
 /* That delivery has come to the last marker. */
 void loans_served(struct sections *sections, struct section *section);
 
