@@ -373,7 +373,8 @@ def comparable(taken, step):
 
 def compare_rows(ordinary, indexed, place):
     """A Clean Start ends the old subscriptions without an event, and then their client's will is published. Indexed ones count
-    that as held back. It shows if the client subscribes to the same filter again."""
+    that as held back. It shows if the client subscribes to the same filter again, however much later: resetStats passes over
+    ended subscriptions. So that client's `dropped` may be too high by one for each such will, from then on."""
     wanted, found = ordinary.take_rows(), indexed.take_rows()
     assert (found.keys(), indexed.saved_rows) == (wanted.keys(), ordinary.saved_rows), place
     for (name, topic), row in wanted.items():
