@@ -10,7 +10,7 @@ foreach name : ['subscriptions', 'queues', 'crashes', 'mount_points', 'state_fil
             'TEST_PLUGINS_DIR': meson.project_build_root() / 'tests/broker/plugins',
             'PYTHONPATH': meson.project_source_root() / 'tests/last_release' + ':' + meson.project_source_root() / 'tests/groups',
         },
-        suite: name in ['subscriptions', 'queues'] ? 'broker' : ['broker', 'extra'],
+        suite: name == 'subscriptions' ? 'broker' : ['broker', 'extra'],
         protocol: 'tap',
         depends: broker_test_depends + [scarce_memory],
         timeout: 300,
