@@ -45,6 +45,17 @@ def test_a_copy_that_passes_no_filter_gets_no_prefix():
         assert broker.counter('guessed') == 1
 
 
+@pytest.mark.parametrize('store', STORES)
+@pytest.mark.parametrize('entry', ['?get:.v/t', '?changed:.v&get:.v/t', '?changed/t', '?every:1s&get:.v/t'])
+def test_the_deletion_of_a_retained_message_keeps_its_prefix(store, entry):
+    """It arrives although it lacks the value for get:."""
+    with PrefixBroker(store=store) as broker:
+        broker.client(entry, '?.v>1/t').leave()
+        broker.publisher.ping(mqtt.publication('t', b'', retain=True, qos=1))
+        broker.crash()
+        assert [(m.topic, m.payload) for m in broker.client().messages()] == [(entry, b'')]
+
+
 def test_deferred_copies_keep_their_prefixes_and_properties():
     entries = ['t', '?every:1s/t', '?every:2s/t']
     with PrefixBroker() as broker:
