@@ -18,7 +18,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define DEADLINE_MS         20000
+/* The longest wait is for a start with 20,000 alarms. With sanitizers it takes 7 s of a processor, which three tests
+ * share. */
+#define DEADLINE_MS         60000
 #define DEADLINE_WRAPPED_MS 180000 /* under valgrind */
 #define MAX_ENTRIES         64     /* of one SUBSCRIBE */
 #define NO_ANSWER           (-100)
