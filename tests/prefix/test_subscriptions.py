@@ -181,6 +181,17 @@ def test_a_kick_removes_all_subscriptions_to_a_denied_topic_filter():
         assert broker.client().got() == [('?.v>1/t', 3), ('?.v>2/t', 3)]
 
 
+@pytest.mark.parametrize('config', [None, {'indexed': ['t']}], ids=['ordinary', 'indexed'])
+@pytest.mark.parametrize('first', ['t', 't?.v=3', '?.v=3/t'])
+@pytest.mark.parametrize('denied', ['t', 'u'])
+def test_the_will_of_a_kicked_client_reaches_only_the_subscriptions_that_it_keeps(config, first, denied):
+    with PrefixBroker(COMMANDS, config) as broker:
+        broker.client(first, '?.v>1/t', '?.v>2/t', 'u', will=('t', b'{"v":3}', 1, 0))
+        broker.command(f'kick c 1 {denied}')
+        kept = [] if denied == 't' else [first if first[0] == '?' else 't', '?.v>1/t', '?.v>2/t']
+        assert broker.client().got() == sorted((topic, 3) for topic in kept)
+
+
 def test_a_kick_frees_a_dollar_topic_for_a_prefix():
     with PrefixBroker(COMMANDS) as broker:
         broker.client('$data/t', 'u')
