@@ -30,12 +30,13 @@ struct mosquitto;
 
 struct kicked_group;
 
-/* The broker checks a held subscription. The addresses are only compared. */
+/* The broker checks a subscription. The addresses are only compared. */
 struct kick_check {
     const struct mosquitto *client; /* NULL: there is no such check */
     const struct session *session;
-    const struct section *section;
-    int n_subscriptions; /* of the client, before the broker may have removed this one */
+    const struct section *section;             /* NULL: the subscription is not held */
+    struct unfiltered_subscription unfiltered; /* topic_hash 0: it is not among the unfiltered ones */
+    int n_subscriptions;                       /* of the client, before the broker may have removed this one */
 };
 
 /* Both parts end with the kicked client's will or connection, or at the next event. */

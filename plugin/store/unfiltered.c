@@ -298,15 +298,23 @@ void unfiltered_add_restored(struct unfiltered *unfiltered, const struct mosquit
     add(unfiltered, client_key_of(client), (size_t)mosquitto_client_sub_count(client), plain, OPTIONS_UNKNOWN, 0);
 }
 
-void unfiltered_remove(struct unfiltered *unfiltered, struct client_key client, const char *plain) {
+void unfiltered_remove_equal(struct unfiltered *unfiltered, struct client_key client,
+                             const struct unfiltered_subscription *wanted) {
     struct unfiltered_client **place = find_place(unfiltered, client);
-    const struct unfiltered_subscription *slot = place == NULL ? NULL : find_text(*place, plain);
+    const struct unfiltered_subscription *slot = place == NULL ? NULL : find_equal(*place, wanted);
     if (slot == NULL) {
         return;
     }
     clear_slot(*place, slot);
     if ((*place)->n == 0) {
         free(take_out(unfiltered, place));
+    }
+}
+
+void unfiltered_remove(struct unfiltered *unfiltered, struct client_key client, const char *plain) {
+    const struct unfiltered_subscription *found = unfiltered_find(unfiltered, client, plain);
+    if (found != NULL) {
+        unfiltered_remove_equal(unfiltered, client, found);
     }
 }
 

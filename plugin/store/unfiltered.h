@@ -6,8 +6,9 @@
  * Brokers without any prefix pay for this too, so it keeps hashes and no texts: 16 bytes for a subscription, in a hash
  * table for each client.
  *
- * An entry ends with its UNSUBSCRIBE, or when a filter replaces it. One that another plugin has removed stays until its
- * session ends. Expired sessions have no event, and are forgotten before the table of clients grows.
+ * An entry ends with its UNSUBSCRIBE, when a filter replaces it, or when a kick is seen to remove it (kicks.h). One that
+ * another plugin has removed in another way stays until its session ends. Expired sessions have no event, and are
+ * forgotten before the table of clients grows.
  */
 #ifndef PLUGIN_UNFILTERED_H
 #define PLUGIN_UNFILTERED_H
@@ -60,6 +61,10 @@ void unfiltered_add(struct unfiltered *unfiltered, struct client_key client, con
 void unfiltered_add_restored(struct unfiltered *unfiltered, const struct mosquitto *client, const char *plain);
 
 void unfiltered_remove(struct unfiltered *unfiltered, struct client_key client, const char *plain);
+
+/* The same for the subscription with the hashes of `wanted`. */
+void unfiltered_remove_equal(struct unfiltered *unfiltered, struct client_key client,
+                             const struct unfiltered_subscription *wanted);
 
 /* The client's session has ended, or is a new one. */
 void unfiltered_forget(struct unfiltered *unfiltered, struct client_key client);
