@@ -192,6 +192,15 @@ def test_the_will_of_a_kicked_client_reaches_only_the_subscriptions_that_it_keep
         assert broker.client().got() == sorted((topic, 3) for topic in kept)
 
 
+def test_a_removal_directly_after_a_kick_ends_no_other_subscription():
+    with PrefixBroker(COMMANDS) as broker:
+        broker.client('u', 't', '?.v>1/t').leave()
+        broker.settle()
+        broker.publisher.ping(b''.join(mqtt.publication('$CONTROL/test/v1', c) for c in (b'kick c 1', b'remove c u')))
+        broker.send('t', 3)
+        assert broker.client().got() == [('?.v>1/t', 3), ('t', 3)]
+
+
 def test_a_kick_frees_a_dollar_topic_for_a_prefix():
     with PrefixBroker(COMMANDS) as broker:
         broker.client('$data/t', 'u')
