@@ -5,7 +5,8 @@
  * (docs/broker.md, F94).
  *
  * The broker reads no client's packet between SIGHUP and that TICK. Until the result is there, the setting counts as
- * off, so that no copy is taken for queued that the broker has dropped.
+ * off, so that no copy is taken for queued that the broker has dropped. Only the queue model (expected_copies.h) allows
+ * for both settings.
  */
 #ifndef PLUGIN_QOS_UPGRADE_H
 #define PLUGIN_QOS_UPGRADE_H
