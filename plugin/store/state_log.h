@@ -5,7 +5,7 @@
 #ifndef PLUGIN_STATE_LOG_H
 #define PLUGIN_STATE_LOG_H
 
-#include "plugin/store/state_file.h"
+#include "plugin/state/state_file.h"
 
 /* Log that the file cannot be written, and that new filters are refused. `error` is from state_file_error. */
 void state_log_failure(const char *path, int error);

@@ -6,7 +6,7 @@
 #include "common/config/indexed_topics.h"
 #include "common/util/clock.h"
 #include "plugin/broker/log.h"
-#include "plugin/store/broker_tree.h"
+#include "plugin/tree/broker_tree.h"
 #include "plugin/store/store.h"
 #include "plugin/store/store_internal.h"
 
