@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-import rig
+from lib import rig
 
 NOW = rig.stopped_clocks.FIXED_DATE_S
 FRESH = 'AGE(.ts) < 3600'

@@ -20,7 +20,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from rig import Connection, Mosquitto, System, compact, message, prepare, reading
+from lib.rig import Connection, Mosquitto, System, compact, message, prepare, reading
 
 ACTIVEMQ = Path('/usr/share/activemq')
 PYTHON = '/usr/bin/python3'  # which has Debian's packages
@@ -142,7 +142,7 @@ def has_paho() -> bool:
 
 
 def with_republisher(broker: Mosquitto, job: str) -> Mosquitto:
-    broker.start([PYTHON, Path(__file__).with_name('republisher.py'), broker.port, job], 'subscribed')
+    broker.start([PYTHON, Path(__file__).parent / 'lib/republisher.py', broker.port, job], 'subscribed')
     return broker
 
 

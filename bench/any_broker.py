@@ -17,7 +17,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Literal, NamedTuple, NoReturn
 
-import rig
+from lib import rig
 
 TOPIC = 'any_broker'
 PAYLOAD_BYTES = 64

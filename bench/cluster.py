@@ -20,7 +20,7 @@ import sys
 import time
 from typing import Callable
 
-from rig import Client, System, packet, text
+from lib.rig import Client, System, packet, text
 
 N_PUBLISHERS = 50  # at each broker; each sends one message of QoS 1 and waits for the answer
 BRIDGE = """packet_buffer_size 1

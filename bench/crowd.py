@@ -22,7 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 
-from rig import Client, Mosquitto, message, prepare, reading
+from lib.rig import Client, Mosquitto, message, prepare, reading
 
 BURST, N_READERS, MOST_CONNECTED = 10, 200, 10000
 

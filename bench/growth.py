@@ -13,7 +13,7 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-import rig
+from lib import rig
 
 MOST_GROWTH = 5.5
 

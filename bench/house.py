@@ -23,7 +23,7 @@ from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests' / 'throttle'))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests/common/throttle'))
 from model import Memory, Message, Options, Subscriber, Value  # noqa: E402
 
 DAY_S = 86400

@@ -14,7 +14,7 @@ from pathlib import Path
 from statistics import median
 
 from payloads import LOADS, Load
-from rig import ROOT
+from lib.rig import ROOT
 
 LEAST_SAVING = 0.15
 ONE_AT_A_TIME = {'QEMU_SINGLESTEP': '1', 'QEMU_ONE_INSN_PER_TB': '1'}  # the names before and since qemu 8.1

@@ -12,8 +12,8 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack
 
-from probe import Probed
-from rig import DISCONNECT, Client, CountedMosquitto, Mosquitto, message, packet, prepare, prepare_counting
+from lib.probe import Probed
+from lib.rig import DISCONNECT, Client, CountedMosquitto, Mosquitto, message, packet, prepare, prepare_counting
 
 MAX_PAUSE_MS, MAX_RATIO = 50, 1.01
 GROUP = '$share/w/orders?.amount>100'

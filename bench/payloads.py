@@ -18,8 +18,8 @@ from pathlib import Path
 from random import Random
 from statistics import mean
 
-from devices import WORDS, batch, escaped_batch, frigate, metrics, mixed_batch, nested_batch, ttn, zigbee
-from rig import ROOT, Mosquitto, prepare, publication
+from lib.devices import WORDS, batch, escaped_batch, frigate, metrics, mixed_batch, nested_batch, ttn, zigbee
+from lib.rig import ROOT, Mosquitto, prepare, publication
 from sparkplug import FORMATS
 
 TOPIC = 'spBv1.0/plant/DDATA/gw1/press1'

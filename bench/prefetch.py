@@ -18,7 +18,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, replace
 
 from crowd import BURST, hand_over
-from rig import Client, Mosquitto, message, prepare, reading
+from lib.rig import Client, Mosquitto, message, prepare, reading
 
 N_MESSAGES, MOST_CONNECTED = 160, 10000
 SAME, COLD, COLD_NS = 1.05, 0.65, 150  # limits: no slower, within the noise; and where the old build waits for memory

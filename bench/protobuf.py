@@ -16,7 +16,7 @@ from functools import partial
 from random import Random
 
 import sparkplug
-from rig import CountedMosquitto, compact, prepare, publication, skip
+from lib.rig import CountedMosquitto, compact, prepare, publication, skip
 
 from proto_wire import compiled, f  # rig has put tests/support on the path
 

@@ -24,7 +24,7 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import ClassVar, NamedTuple
 
-from rig import (
+from lib.rig import (
     TIMEOUT_S,
     CountedMosquitto,
     Mosquitto,

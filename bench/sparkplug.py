@@ -12,7 +12,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 
 from cluster import text
-from rig import PUBLISH, CountedMosquitto, message, prepare, with_length
+from lib.rig import PUBLISH, CountedMosquitto, message, prepare, with_length
 
 LIMIT = 2.2
 FORMATS = {'formats': [{'topic': 'spBv1.0/#', 'format': 'sparkplug'}]}

@@ -474,7 +474,7 @@ static void test_rules(void) {
         {{"rules", "x", "--write"}, 64, NULL, "...--topic is missing\n"},
         {{"check", "a=1", "--user", "x"}, 64, NULL, "...--topic, --subscribe, --user, --client and --write work with rules only\n"},
         {{"rules", "/dev/stdin"}, 0, "valid, 0 rules\n", NULL, "{\"rules\":[]}"},
-        /* the whole file, as the broker reads it: tests/config/test_settings_file.c has more */
+        /* the whole file, as the broker reads it: tests/common/config/test_settings_file.c has more */
         {{"rules", "/dev/stdin"}, 0, "valid, 0 rules\n", NULL, "{\"retained\": \"filter\", \"comment\": \"why\"}"},
         {{"rules", "/dev/stdin"}, 2, NULL, "...\"enabled\" takes true or false", "{\"enabled\": \"yes\", \"rules\": []}"},
         {{"rules", "/dev/stdin"}, 2, NULL, "...\"rulez\" is not a setting\n", "{\"rulez\":[]}"},

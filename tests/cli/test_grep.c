@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * mosquitto_filter grep, with lines as mosquitto_sub prints them. tests/broker/test_pipes.c runs it with mosquitto_sub itself.
+ * mosquitto_filter grep, with lines as mosquitto_sub prints them. tests/broker/clients/test_pipes.c runs it with mosquitto_sub itself.
  */
 #include "tests/cli/cli_runner.h"
 #include "tests/support/runner.h"

@@ -7,8 +7,8 @@
 #include "filter/json/key_index.h"
 #include "tests/support/failing_memory.h"
 #include "tests/support/fixture.h"
-#include "tests/support/json_reference.h"
-#include "tests/support/list_reference.h"
+#include "tests/support/reference/json_reference.h"
+#include "tests/support/reference/list_reference.h"
 #include "tests/support/runner.h"
 
 static char payload[SF_MAX_PAYLOAD_BYTES];

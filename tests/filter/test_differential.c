@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "tests/support/engine.h"
-#include "tests/support/generator.h"
+#include "tests/support/reference/generator.h"
 #include "tests/support/runner.h"
 
 #define N_FILTERS    32

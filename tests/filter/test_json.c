@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/support/json_reference.h"
+#include "tests/support/reference/json_reference.h"
 #include "tests/support/runner.h"
 
 /* ---- what is JSON ----------------------------------------------------------------------------------------------- */

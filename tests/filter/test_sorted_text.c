@@ -11,7 +11,7 @@
 #include "filter/parse/canonical.h"
 #include "tests/support/engine.h"
 #include "tests/support/fixture.h"
-#include "tests/support/generator.h"
+#include "tests/support/reference/generator.h"
 #include "tests/support/runner.h"
 
 enum { N_MESSAGES = 20 }; /* for each pair of filters */

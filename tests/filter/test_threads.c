@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "tests/support/engine.h"
-#include "tests/support/generator.h"
+#include "tests/support/reference/generator.h"
 #include "tests/support/runner.h"
 
 enum {

@@ -2,8 +2,8 @@
  *
  * Fuzz target: a JSON document, for the engine's reader and for jansson, and for filters on its lists. */
 #include "tests/fuzz/fuzz.h"
-#include "tests/support/json_reference.h"
-#include "tests/support/list_reference.h"
+#include "tests/support/reference/json_reference.h"
+#include "tests/support/reference/list_reference.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     bool is_json = false;

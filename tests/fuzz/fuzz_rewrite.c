@@ -14,7 +14,7 @@
 #include "common/dryrun/simulator.h"
 #include "filter/base/number.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/support/json_reference.h"
+#include "tests/support/reference/json_reference.h"
 
 enum { SEPARATOR = 0xFF, PAUSE_MS = 7000, MAX_PAYLOAD_BYTES = 600 };
 

@@ -10,7 +10,7 @@
 
 #include "filter/subfilter.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/support/reference.h"
+#include "tests/support/reference/reference.h"
 
 enum { MAX_TEXTS = 64, N_CLIENTS = 2, FIRST_VALUE = 1 + 2 * N_CLIENTS };
 

@@ -66,7 +66,7 @@ test_image_works_for_any_user_without_a_configuration() {
     chroot --userspec 1000:1000 "$files" mosquitto_filter match 'value>25' value=26
 }
 
-# compose.yaml mounts docker/config/ as /mosquitto/config. This tries the module for musl, which tests/machine lacks.
+# compose.yaml mounts docker/config/ as /mosquitto/config. This tries the module for musl, which tests/install/machine lacks.
 test_image_reads_protobuf_with_a_schema_beside_the_config_file() {
     local battery
     create image
@@ -103,7 +103,7 @@ test_official_image_loads_the_mounted_file() {
     check_filter
 }
 
-# tests/machine serves the console, but from an image that has the Debian package's files.
+# tests/install/machine serves the console, but from an image that has the Debian package's files.
 test_image_has_the_console_that_compose_serves() {
     local folder
     create image

@@ -7,7 +7,7 @@ import os
 import shutil
 import subprocess
 
-from rig import ROOT, CountedMosquitto, Properties, message, prepare_counting, reading
+from lib.rig import ROOT, CountedMosquitto, Properties, message, prepare_counting, reading
 from shapes import Load, each
 
 FIELDS = {f'field{i}': i for i in range(40)}

@@ -9,7 +9,7 @@
 #include "common/config/rule_readers.h"
 #include "plugin/access/permissions.h"
 #include "tests/support/engine.h"
-#include "tests/support/generator.h"
+#include "tests/support/reference/generator.h"
 #include "tests/support/runner.h"
 #include "tests/support/small_broker.h"
 

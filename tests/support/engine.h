@@ -5,7 +5,7 @@
 #ifndef TESTS_SUPPORT_ENGINE_H
 #define TESTS_SUPPORT_ENGINE_H
 
-#include "tests/support/reference.h"
+#include "tests/support/reference/reference.h"
 
 #define ENGINE_MAX_ROW_PROPERTIES 12
 

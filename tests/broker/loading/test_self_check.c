@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A broker that behaves differently is noticed (changed_broker.c). */
+#include "tests/broker/harness/scenario.h"
+
+#include <stdlib.h>
+
+/* Start a healthy broker in which a watchdog is armed, and restart it as one for which `fact` is false. */
+static struct broker *start_changed(const char *fact) {
+    struct broker *broker = broker_new("global_plugin " CHANGED_BROKER
+                                       "\nplugin_opt_config_file @DIR@/rules.json\n" PERSISTENT);
+    broker_write_file(broker, "rules.json",
+                      "{\"rules\": [{\"name\": \"r\", \"topic\": \"a\", \"read\": \"x = 1\"}]}");
+    unsetenv("FALSE_FACT");
+    broker_run(broker);
+    struct client *watcher = keep(broker, "watcher");
+    subscribe(watcher, "w?silent:1s", 1);
+    publish(watcher, "w", "alive", 1, NULL);
+    client_disconnect(watcher);
+    CHECK(broker_log_count(broker, "self-check failed") == 0, "a healthy broker");
+    setenv("FALSE_FACT", fact, 1);
+    restart(broker);
+    return broker;
+}
+
+static void check_noticed(struct broker *broker, const char *fact) {
+    CHECK(broker_await_line(broker, "the self-check failed", fact), "%s: the log names it", fact);
+    struct client *reader = client_open(broker, "reader");
+    struct client *writer = client_open(broker, "writer");
+    subscribe_refused(broker, reader, "b?x=1", "self-check");
+    subscribe(reader, "a", 1);
+    subscribe(reader, "b", 1);
+    publish_pairs(writer, "a b");
+    CHECK_ARRIVED(reader, writer, "a1 b1 b2");
+}
+
+static void test_even_the_first_filter_is_refused(void) {
+    static const char *const facts[] = {"F9", "F25", "F27", "F50"};
+    for (size_t i = 0; i < N_ROWS(facts); i++) {
+        struct broker *broker = start_changed(facts[i]);
+        CHECK(client_subscribe(client_open(broker, "first"), "t?x=1", 1) == REFUSED, "%s",
+              facts[i]);
+        check_noticed(broker, facts[i]);
+    }
+}
+
+static void test_hidden_sessions_that_expire(void) {
+    struct broker *broker = start_changed("F26");
+    advance_clocks(client_open(broker, "clock"), 2);
+    check_noticed(broker, "F26");
+}
+
+/* Only a real SUBSCRIBE shows this, when it is too late to refuse it. */
+static void test_a_subscription_that_cannot_be_shortened(void) {
+    struct broker *broker = start_changed("F3");
+    CHECK(client_subscribe(client_open(broker, "first"), "t?x=1", 1) == CLIENT_CLOSED, "the first");
+    check_noticed(broker, "F3");
+    CHECK(broker_log_count(broker, "another plugin") == 0, "no other plugin is blamed");
+}
+
+/* A deferred message would otherwise replace the retained message of its topic. */
+static void test_a_broker_that_would_retain_deferred_messages(void) {
+    for (int is_changed = 0; is_changed < 2; is_changed++) {
+        struct broker *broker = start_changed(is_changed ? "F60" : "none");
+        struct client *mirror = client_open(broker, "mirror");
+        client_subscribe_with(
+            mirror,
+            &(struct subscribe){.topic = "t?every:1s", .qos = 1, .retain_as_published = true});
+        for (int i = 0; i < 2; i++) {
+            client_publish(
+                mirror, &(struct publish){.topic = "t", .payload = "v", .qos = 1, .retain = true});
+        }
+        advance_clocks(mirror, 1);
+        REQUIRE(client_await(mirror, 2), "the deferred message arrives");
+        CHECK(client_message(mirror, 1)->retain == !is_changed, "its flag");
+        CHECK(broker_log_count(broker, "without their retain flag") == (size_t)is_changed,
+              "the warning");
+    }
+}
+
+static void test_the_check_takes_no_client_its_place(void) {
+    struct broker *broker = start_plugin("global_max_clients 1\n");
+    struct client *only = client_open(broker, "only");
+    subscribe(only, "#", 1);
+    CHECK_ARRIVED(only, only, "");
+}
+
+/* Deferred messages are sent only after the check has passed. */
+static void test_healthy_brokers_pass(void) {
+    static const char *const configurations[] = {
+        "per_listener_settings true\n" PLUGIN PERSISTENT LISTENER("1"),
+        PLUGIN DYNSEC SQLITE,
+        PLUGIN PERSISTENT "persistent_client_expiration 1h\nlog_dest topic\n",
+    };
+    for (size_t i = 0; i < N_ROWS(configurations); i++) {
+        struct broker *broker = broker_new("%s", configurations[i]);
+        write_dynsec(broker, "");
+        broker_run(broker);
+        struct client *watcher = keep(broker, "watcher");
+        subscribe(watcher, "w?silent:1h", 1);
+        client_disconnect(watcher);
+        restart(broker);
+        watcher = keep(broker, "watcher");
+        publish(watcher, "w", "alive", 1, NULL);
+        broker_reload(broker);
+        broker_pass_time(broker, 2 * 3600 * 1000);
+        CHECK(client_ping(watcher) && client_await(watcher, 1), "row %zu: the alarm", i);
+        subscribe(watcher, "t?x=1", 1);
+    }
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_even_the_first_filter_is_refused),
+        TEST(test_hidden_sessions_that_expire),
+        TEST(test_a_subscription_that_cannot_be_shortened),
+        TEST(test_a_broker_that_would_retain_deferred_messages),
+        TEST(test_the_check_takes_no_client_its_place),
+        TEST(test_healthy_brokers_pass),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

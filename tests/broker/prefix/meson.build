@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# Subscriptions whose filter comes first: <name> stands for test_<name>.py.
+
+foreach name : ['subscriptions', 'queues', 'crashes', 'mount_points', 'state_file']
+    test('prefix-' + name, pytest,
+        args: files('test_' + name + '.py'),
+        env: promises_env + {
+            'TEST_SCARCE_MEMORY': scarce_memory.full_path(),
+            'TEST_PLUGINS_DIR': meson.project_build_root() / 'tests/broker/plugins',
+        },
+        suite: name == 'subscriptions' ? 'broker' : ['broker', 'extra'],
+        protocol: 'tap',
+        depends: broker_test_depends + [scarce_memory],
+        timeout: 300,
+    )
+endforeach

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The wait of becomes:<time>, and the options that refine alarms: partial, skip:first, refresh: and changed. These are
+ * the cases that compare.py cannot draw: lists, retained messages, losses and limits. */
+#include "tests/common/throttle/world.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Scripts are as in world.h, with ' for ". */
+struct row {
+    const char *filter, *script, *expected;
+};
+
+static void copy_with_quotes(char *to, size_t room, const char *from) {
+    snprintf(to, room, "%s", from);
+    while ((to = strchr(to, '\'')) != NULL) {
+        *to = '"';
+    }
+}
+
+static void check_in(struct world *world, const struct row *row) {
+    char script[400], expected[400];
+    copy_with_quotes(script, sizeof script, row->script);
+    copy_with_quotes(expected, sizeof expected, row->expected);
+    const char *got = world_run(world, script);
+    CHECK(strcmp(got, expected) == 0, "%s: %s\n  got      %s\n  expected %s", row->filter, script,
+          got, expected);
+}
+
+static void check_rows(const struct row *rows, size_t n) {
+    for (size_t i = 0; i < n; i++) {
+        check_in(world_open(rows[i].filter), &rows[i]);
+    }
+}
+
+/* clang-format off */
+
+static const struct row waits[] = {
+    {"becomes:1m&.s=OPEN", "0 a {'s':'OPEN'}; 1 a {'s':null}; 999", "60 a {'s':'OPEN'}"},
+    {"becomes:1m&.e.c=jam", "0 a {'e':{'c':'jam'}}; 1 a {'e':null}; 999", "60 a {'e':{'c':'jam'}}"},
+    {"becomes:1m&.e[*]=jam", "0 a {'e':['jam']}; 1 a {'e':null}; 2 a {'e':[null]}; 999", "60 a {'e':['jam']}"},
+    {"becomes:1m&sql:.e IS NOT NULL AND .e = 'jam'", "0 a {'e':'jam'}; 1 a {'e':null}; 999", ""},
+    /* such an alarm hides no later one, unless the device has confirmed it */
+    {"becomes:1m&.e=jam", "0 a {'e':'jam'}; 1 a {'e':null}; 100 a {'e':'jam'}; 999", "60 a {'e':'jam'}; 160 a {'e':'jam'}"},
+    {"becomes:1m&.e=jam", "0 a {'e':'jam'}; 1 a {'e':null}; 2 a {'e':'jam'}; 100 a {'e':'jam'}; 999", "60 a {'e':'jam'}"},
+    {"becomes:1m&.e=jam", "0 +a {'e':'jam'}; 1 a {'e':null}; 100 !forget; 100 *a {'e':'jam'}; 999", "60 a {'e':'jam'}"},
+    /* other values end a wait as they end an alarm */
+    {"becomes:1m&sql:.c = 17", "0 a {'c':17}; 1 a {'c':'ok'}; 999", ""},
+    {"becomes:1m&sql:.c = 17", "0 a {'c':17}; 1 a {'c':''}; 999", ""},
+    {"becomes:1m&.p[*]>90", "0 a {'p':[95,null]}; 1 a {'p':[20,null]}; 999", ""},
+    {"becomes:1m&.e[*]=jam", "0 a {'e':['jam']}; 1 a {'e':['low',null]}; 999", ""},
+};
+
+static const struct row no_readings[] = {
+    {"becomes&$payload=1e0", "0 a 1e0; 1 a nan; 2 a NaN; 3 a UNAVAILABLE; 4 a Unknown; 5 a 1e0", "0 a 1e0"},
+    {"becomes&$payload=1e0", "0 a 1e0; 1 a nano; 2 a 1e0", "0 a 1e0; 2 a 1e0"},
+    {"becomes&$payload=1e0&$payload!=unavailable", "0 a 1e0; 1 a unavailable; 2 a 1e0", "0 a 1e0; 2 a 1e0"},
+    {"becomes:1m&$payload=true", "0 a true; 1 a unknown; 999", "60 a true"},
+    {"becomes&$payload=on", "0 a on; 1 a unavailable; 2 a on", "0 a on; 2 a on"},
+    {"becomes&$payload=nan", "0 a nan; 1 a unknown; 2 a nan", "0 a nan; 2 a nan"},
+    {"becomes&sql:LENGTH($payload) = 2", "0 a on; 1 a nan; 2 a on", "0 a on; 2 a on"},
+    {"becomes&.c[*]=17", "0 a {'c':[17]}; 1 a {'c':['nan']}; 2 a {'c':'unknown'}; 3 a {'c':[17]}", "0 a {'c':[17]}"},
+    {"becomes&.c[*]=17", "0 a {'c':[17]}; 1 a {'c':[3,'nan']}; 2 a {'c':[17]}", "0 a {'c':[17]}; 2 a {'c':[17]}"},
+    {"becomes&.c[*]!=0", "0 a {'c':[7]}; 1 a {'c':[0,'nan']}; 2 a {'c':[7]}", "0 a {'c':[7]}; 2 a {'c':[7]}"},
+    {"becomes&sql:.a = .b", "0 a {'a':1,'b':1}; 1 a {'a':'nan','b':1}; 2 a {'a':1,'b':1}", "0 a {'a':1,'b':1}"},
+    {"becomes&sql:.a = .b", "0 a {'a':1,'b':1}; 1 a {'a':'nan','b':'x'}; 2 a {'a':1,'b':1}", "0 a {'a':1,'b':1}; 2 a {'a':1,'b':1}"},
+    {"becomes&skip:first&$payload=1e0", "0 a nan; 1 a 1e0", ""},
+};
+
+#define PARTIAL "becomes&partial&.t>80&.m=run"
+
+static const struct row refinements[] = {
+    /* a replay fills gaps, raises an alarm once, and ends none */
+    {PARTIAL, "0 *a {'m':'run','t':20}; 1 a 90", "1 a 90"},
+    {PARTIAL, "0 a {'m':'off'}; 1 *a {'m':'run'}; 2 a 90", ""},
+    {PARTIAL, "0 a 90; 1 *a {'m':'run','t':20}; 2 *a {'m':'run','t':20}; 3 a 91", "1 a {'m':'run','t':20}"},
+    {PARTIAL, "0 a {'m':'run'}; 1 a 90; 2 *a {'m':'off'}; 3 a 91", "1 a 90"},
+    {PARTIAL, "0 a 20; 1 *a {'m':'run','t':90}; 2 a 20; 3 a 91", "1 a {'m':'run','t':90}; 3 a 91"},
+    {"becomes&partial&sql:.a OR .b", "0 a {'a':false,'b':false}; 1 *a {'a':true}; 2 a {'a':false}; 3 a {'b':true}", "1 a {'a':true}; 3 a {'b':true}"},
+    {"becomes&skip:first&.t<5", "0 a 1; 1 *a 900; 2 a 2", ""},
+    /* after a loss, the next message that has a part of the condition is the alarm */
+    {PARTIAL, "0 a {'m':'run'}; 1 a 90; 1 !lost; 2 a {'u':1}; 3 a 91; 4 a 92", "1 a 90; 3 a 91"},
+    {"becomes&skip:first&.t<5", "0 a 900; 1 a 2; 1 !lost; 2 a 1", "1 a 2; 2 a 1"},
+    /* new topics and share groups keep the healthy ones */
+    {PARTIAL, "0 a {'m':'run'}; 1 b 1; 1 c 1; 2 !merge; 3 a 90", "3 a 90"},
+    {"becomes&skip:first&.t<5", "0 a 900; 1 b 1; 1 c 1; 2 !merge; 3 a 2; 3 b 2", "3 a 2"},
+    {"becomes:1m&refresh:1m&.t>30", "0 a 31; 119 a 32; 120 a 33; 121 a 34; 999", "60 a 31; 120 a 33"},
+    {"becomes&refresh:1m&.t>30", "0 +a 31; 99 !forget; 99 *a 31", "0 a 31"},
+    {"silent:1m&changed:.a,.b", "0 a {'a':1}; 10 a {'b':1}; 20 a {'a':1}; 99 a {'a':1}; 999", "70 a {'b':1}"},
+    {"silent:1m&changed&per:.t", "0 a 1; 1 b 1; 2 +b -; 999", ""},
+    {"silent:1m&changed", "0 a 1; 61 !lost; 62 a 1; 999", "60 a 1; 122 a 1"},
+    {"silent:1m&changed", "0 a 1; 10 a 2; 80 a 3; 90 a 2; 999", "70 a 2; 150 a 2"},
+};
+
+/* clang-format on */
+
+static void test_null_cancels_no_wait(void) {
+    check_rows(waits, N_ROWS(waits));
+}
+
+static void test_words_without_a_reading_end_no_alarm(void) {
+    check_rows(no_readings, N_ROWS(no_readings));
+}
+
+static void test_refinements(void) {
+    check_rows(refinements, N_ROWS(refinements));
+}
+
+static void test_a_restored_wait_ends_like_any_other(void) {
+    static const struct row rows[] = {
+        {"becomes:1m&sql:.t = 17", "1 a {'t':'ok'}; 999", ""},
+        {"becomes:1m&.t=17&.e=jam", "1 a {'t':'nan','e':null}; 999", "60 a 17"},
+        {"becomes:1m&partial&.t=17&.e=jam", "1 *a 0; 999", "60 a 17"},
+        {"becomes:1m&partial&.t=17&.e=jam", "1 a 0; 999", ""},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct world *world = world_open(rows[i].filter);
+        CHECK(world_restore(world, "a", "17", 0), "it is not restored");
+        check_in(world, &rows[i]);
+    }
+}
+
+/* They are delivered in order, and a loss makes the next report count, whichever fields they have. */
+static void test_alarms_of_a_stuck_sensor_have_the_tickets_of_other_alarms(void) {
+    struct world *world = world_open("silent:1m");
+    const uint64_t fields = world_restore_due(world, "a", "{\"a\":1}").fields;
+    world = world_open("silent:1m&changed:.a,.b");
+    CHECK(world_restore_due(world, "b", "{\"b\":1}").fields == fields, "after a restart");
+    (void)world_run(world, "0 a {\"a\":1}; 999");
+    const struct throttle_ticket *ticket = &world->ticket;
+    CHECK(ticket->fields == fields && throttle_relies_on(world->throttle, ticket),
+          "when it is due");
+}
+
+/* Such a message is false for every filter. */
+static void test_too_many_properties_end_an_alarm(void) {
+    struct world *world = world_open("becomes&.t>30");
+    CHECK(world_send(world, "a", "35") == THROTTLE_DELIVER, "the first alarm");
+    for (int i = 0; i <= SF_MAX_PROPERTIES; i++) {
+        sf_message_add(world->message, "x", 1, "1", 1);
+    }
+    struct throttle_message message = {.topic = "a", .topic_bytes = 1, .content = world->message};
+    CHECK(throttle_take(world->throttle, &message, sf_eval(world->filter, world->message), 0,
+                        &world->ticket)
+                  .answer == THROTTLE_DROP,
+          "it arrives");
+    CHECK(world_send(world, "a", "35") == THROTTLE_DELIVER, "the second alarm");
+}
+
+/* The longer message cannot replace the older one, but its value counts. */
+static void test_a_stuck_sensor_is_reported_at_the_limit_of_bytes(void) {
+    const struct row row = {"silent:1m&changed", "0 a 1; 10 a 1000; 50 a 1000; 999", "70 a 1"};
+    struct world *world = world_open(row.filter);
+    world->budget.max_waiting_bytes = sizeof "a 1";
+    check_in(world, &row);
+}
+
+static void test_a_stuck_sensor_that_reports_is_forgotten_last(void) {
+    const struct row row = {"silent:1s&changed", "0 a 1; 0 b 2; 5 a 1; 6 c 3; 10 a 1; 99",
+                            "1 a 1; 1 b 2; 7 c 3"};
+    struct world *world = world_open(row.filter);
+    world->budget.max_topics = 2;
+    check_in(world, &row);
+    CHECK(world->budget.counts.unchanged == 2, "its repeats count as unchanged");
+}
+
+static void test_a_wait_that_cannot_begin_keeps_the_results(void) {
+    struct world *world = world_open("becomes:1m&partial&.t>80&.m=run");
+    world->budget.max_waiting_bytes = 0;
+    check_in(world, &(struct row){"no room", "0 a {'m':'run'}; 1 a 90; 99", ""});
+    world->budget.max_waiting_bytes = 100;
+    check_in(world, &(struct row){"room", "100 a 91; 999", "160 a 91"});
+}
+
+/* ---- memory ---- */
+
+static size_t bytes_of_healthy_topics(const char *filter) {
+    enum { N_TOPICS = 100000 };
+    struct world *world = world_open(filter);
+    const size_t before = memory.bytes_wanted;
+    for (int i = 0; i < N_TOPICS; i++) {
+        char topic[16];
+        snprintf(topic, sizeof topic, "%d", i);
+        (void)world_send(world, topic, "{\"t\":20,\"m\":\"run\"}");
+        world->got[0] = '\0';
+    }
+    CHECK(world->budget.n_topics == N_TOPICS, "%s: %zu topics", filter, world->budget.n_topics);
+    return memory.bytes_wanted - before;
+}
+
+static void test_healthy_topics_take_little_more_memory_than_changed(void) {
+    static const char *const filters[] = {PARTIAL, "becomes&skip:first&.t<5",
+                                          "becomes:3m&partial&skip:first&.t>80&.m=run"};
+    const size_t of_changed = bytes_of_healthy_topics("changed:.t");
+    for (size_t i = 0; i < N_ROWS(filters); i++) {
+        const size_t bytes = bytes_of_healthy_topics(filters[i]);
+        CHECK(bytes <= of_changed + of_changed / 4, "%s: %zu bytes, changed: %zu", filters[i],
+              bytes, of_changed);
+    }
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_null_cancels_no_wait),
+        TEST(test_words_without_a_reading_end_no_alarm),
+        TEST(test_refinements),
+        TEST(test_a_restored_wait_ends_like_any_other),
+        TEST(test_alarms_of_a_stuck_sensor_have_the_tickets_of_other_alarms),
+        TEST(test_too_many_properties_end_an_alarm),
+        TEST(test_a_stuck_sensor_is_reported_at_the_limit_of_bytes),
+        TEST(test_a_stuck_sensor_that_reports_is_forgotten_last),
+        TEST(test_a_wait_that_cannot_begin_keeps_the_results),
+        TEST(test_healthy_topics_take_little_more_memory_than_changed),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * When an alarm of `becomes` ends, so that the next one can come. compare.py tries random expressions. */
+#include "tests/common/throttle/world.h"
+#include "tests/support/runner.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* clang-format off */
+
+/* ---- each operator with each kind of value ---- */
+
+static const char *const payloads[] = {
+    "{\"v\":1}", "{\"v\":0}", "{\"v\":\"1\"}", "{\"v\":\"0\"}", "{\"v\":2.5}",
+    "{\"v\":true}", "{\"v\":false}", "{\"v\":\"False\"}",
+    "{\"v\":\"on\"}", "{\"v\":\"unavailable\"}", "{\"v\":\"\"}", "{\"v\":[]}",
+    "{\"v\":null}", "{\"w\":1}", "{\"v\":nan}", "offline",
+};
+
+/* One letter for each payload. T: true. F: false, or f if the alarm stays raised all the same. Unknown is k if it keeps
+ * an alarm raised, and e if it ends it. */
+static const struct {
+    const char *expression;
+    const char *letters;
+} operators[] = {
+    /*                                 numbers, true and false, words, null, and three without the field */
+    {".v=1",                          "TFTFF FFF FfFF k kkk"},
+    {".v!=1",                         "FTFTT TTT TTTT k kkk"},
+    {".v=on",                         "FFFFF FFF TFFF e kkk"},
+    {".v!=on",                        "TTTTT TTT FTTT e kkk"},
+    {".v=false",                      "FFFFF FTF FfFF k kkk"},
+    {".v!=false",                     "TTTTT TFT TTTT k kkk"},
+    {".v>0",                          "TFTFT kkk kkkk k kkk"},
+    {".v>=1",                         "TFTFT kkk kkkk k kkk"},
+    {".v<1",                          "FTFTF kkk kkkk k kkk"},
+    {".v<=0",                         "FTFTF kkk kkkk k kkk"},
+    {"sql:.v = 1",                    "TFTFF eee ekee k kkk"},
+    {"sql:.v <> 1",                   "FTFTT eee ekee k kkk"},
+    {"sql:NOT .v = 1",                "FTFTT eee ekee k kkk"},
+    {"sql:.v <> -1",                  "TTTTT eee ekee k kkk"},
+    {"sql:.v = '1'",                  "TFTFF FFF FFFF e kkk"},
+    {"sql:'on' <> .v",                "TTTTT TTT FTTT e kkk"},
+    {"sql:.v",                        "eeeee TFF ekee k kkk"},
+    {"sql:NOT .v",                    "eeeee FTT ekee k kkk"},
+    {"sql:.v = TRUE",                 "eeeee TFF ekee k kkk"},
+    {"sql:.v <> TRUE",                "eeeee FTT ekee k kkk"},
+    {"sql:.v > 0",                    "TFTFT kkk kkkk k kkk"},
+    {"sql:.v >= 1",                   "TFTFT kkk kkkk k kkk"},
+    {"sql:1 > .v",                    "FTFTF kkk kkkk k kkk"},
+    {"sql:NOT .v <= 0",               "TFTFT kkk kkkk k kkk"},
+    {"sql:.v BETWEEN 1 AND 2",        "TFTFF kkk kkkk k kkk"},
+    {"sql:.v NOT BETWEEN 1 AND 2",    "FTFTT kkk kkkk k kkk"},
+    {"sql:.v IN (1, 2)",              "TFTFF eee ekee k kkk"},
+    {"sql:.v NOT IN (1, 2)",          "FTFTT eee ekee k kkk"},
+    {"sql:.v IN ('on', 'x')",         "FFFFF FFF TFFF e kkk"},
+    {"sql:.v NOT IN ('on', 'x')",     "TTTTT TTT FTTT e kkk"},
+    {"sql:.v IN (1, 'on')",           "TFTFF eee Tkee k kkk"},
+    {"sql:.v IN (7, 'on')",           "FFFFF eee Teee e kkk"},
+    {"sql:.v NOT IN (1, 'on')",       "FTFTT eee Fkee e kkk"},
+    {"sql:.v LIKE 'o_'",              "FFFFF FFF TFFF e kkk"},
+    {"sql:.v NOT LIKE 'o_'",          "TTTTT TTT FTTT e kkk"},
+    {"sql:.v CONTAINS 'n'",           "FFFFF FFF TTFF e kkk"},
+    {"sql:.v STARTSWITH 'o'",         "FFFFF FFF TFFF e kkk"},
+    {"sql:.v ENDSWITH 'n'",           "FFFFF FFF TFFF e kkk"},
+    {"sql:.v IS NULL",                "FFFFF FFF FFFF T TkT"},
+    {"sql:.v IS NOT NULL",            "TTTTT TTT TTTT F FkF"},
+    {"sql:LOWER(.v) = 'false'",       "FFFFF FTT FFFF e kkk"},
+    {"sql:UPPER(.v) = 'ON'",          "FFFFF FFF TFFF e kkk"},
+    {"sql:LENGTH(.v) = 1",            "TTTTF FFF FFFF k kkk"},
+    {"sql:.v %2B 1 = 2",              "TFTFF kkk kkkk k kkk"},
+    {"sql:.v - 1 = 0",                "TFTFF kkk kkkk k kkk"},
+    {"sql:.v * 2 = 2",                "TFTFF kkk kkkk k kkk"},
+    {"sql:1 / .v = 1",                "TkTkF kkk kkkk k kkk"},
+    {"sql:.v MOD 2 = 1",              "TFTFk kkk kkkk k kkk"},
+    {"sql:BIT(.v, 0) = 1",            "TFTFk kkk kkkk k kkk"},
+    {"sql:-.v = -1",                  "TFTFF kkk kkkk k kkk"},
+    {"sql:(.v > 0) = FALSE",          "FTFTF kkk kkkk k kkk"},
+    {"sql:(.v > 0) = (.v > 2)",       "FTFTT kkk kkkk k kkk"},
+};
+
+/* clang-format on */
+
+/* The payload for the letter at this place. */
+static const char *payload_of(const char *letters, const char *letter) {
+    size_t i = 0;
+    for (; letters < letter; letters++) {
+        i += *letters != ' ';
+    }
+    REQUIRE(i < N_ROWS(payloads), "too many letters");
+    return payloads[i];
+}
+
+/* Raise an alarm, send `payload`, and raise it again. */
+static char find_letter(const char *expression, const char *raising, const char *payload) {
+    char filter[100];
+    snprintf(filter, sizeof filter, "becomes&%s", expression);
+    struct world *world = world_open(filter);
+    CHECK(world_send(world, "a", raising) == THROTTLE_DELIVER, "%s: %s", filter, raising);
+    CHECK(world_send(world, "a", payload) == THROTTLE_DROP, "%s: %s", filter, payload);
+    enum sf_truth truth = sf_eval(world->filter, world->message);
+    bool has_ended = world_send(world, "a", raising) == THROTTLE_DELIVER;
+    static const char letters[][2] = {
+        [SF_FALSE] = {'f', 'F'}, [SF_TRUE] = {'T', '?'}, [SF_UNKNOWN] = {'k', 'e'}};
+    return letters[truth][has_ended];
+}
+
+static void test_each_operator_with_each_kind_of_value(void) {
+    for (size_t i = 0; i < N_ROWS(operators); i++) {
+        const char *expression = operators[i].expression;
+        const char *letters = operators[i].letters;
+        const char *raising = payload_of(letters, strchr(letters, 'T'));
+        for (const char *letter = letters; *letter != '\0'; letter += letter[1] == ' ' ? 2 : 1) {
+            const char *payload = payload_of(letters, letter);
+            char got = find_letter(expression, raising, payload);
+            CHECK(got == *letter, "%s with %s: %c, expected %c", expression, payload, got, *letter);
+        }
+    }
+}
+
+/* ---- several comparisons, lists, and what happens between messages ---- */
+
+/* clang-format off */
+
+/* Steps as in world.h, without the time, the topic and the braces, and with ' for ". A step that begins with = raises an
+ * alarm, and no other does. */
+static const struct {
+    const char *expression;
+    const char *steps;
+} stories[] = {
+    {"sql:.battery < 20 OR .battery_low = TRUE", "='battery':10; 'battery':100; ='battery':10"},
+    {"sql:.a > 1 OR .b > 1", "='a':5,'b':0; 'a':0; ='a':5"},
+    {"sql:.a > 1 OR .b > 1", "='a':5,'b':5; 'a':0; 'a':5; 'b':0; 'a':0; ='b':5"},
+    {"sql:.smoke = TRUE OR .leak = TRUE", "='smoke':true; 'leak':false; 'smoke':true"},
+    {"sql:.smoke = TRUE OR .leak = TRUE", "='smoke':true; 'leak':true; 'smoke':false; 'leak':true"},
+    {"sql:.s = 'ON' OR .s = TRUE", "='s':'ON'; 's':'OFF'; ='s':true; 's':'OFF'; ='s':'ON'"},
+    {"by:2&.b<20", "='b':19; 'b':21; 'b':null; 'x':1; 'b':19; 'b':22; ='b':19"},
+    /* raising takes one message */
+    {".a=1&.b=1", "'a':1; 'b':1; ='a':1,'b':1; 'a':1; 'a':1,'b':1; 'b':0; ='a':1,'b':1"},
+    /* the next alarm knows nothing of the last */
+    {"sql:.c AND (.a OR .b)", "='c':true,'b':true; 'c':false; ='c':true,'a':true; 'a':false; ='c':true,'a':true"},
+    {"sql:.c AND (.a OR .b)", "=+'c':true,'b':true; 'c':false; ='c':true,'a':true; 'a':false; ='c':true,'a':true"},
+    /* NOT moves into the comparisons */
+    {"sql:NOT (.a < 1 AND .b < 1)", "='a':5; 'b':0; 'a':5; 'a':0; ='a':5"},
+    {"sql:NOT (.a = 'ok' OR .b < 1)", "='a':'x','b':5; 'b':6; 'a':'x','b':5; 'a':null; ='a':'x','b':5"},
+    {"sql:(.a > 1 OR .b > 1) = TRUE", "='a':5; 'a':0; ='a':5"},
+    {"sql:TRUE <> (.a < 1 AND .b < 1)", "='a':5; 'a':0; ='a':5"},
+    /* two fields */
+    {"sql:.is <> .set", "='is':1,'set':2; 'is':null,'set':2; 'is':1; 'is':1,'set':2"},
+    {"sql:.is <> .set", "='is':'a','set':'b'; 'is':null,'set':'b'; ='is':'a','set':'b'"},
+    /* null clears what is below it */
+    {".e.code=jam", "='e':{'code':'jam'}; 'e':{}; 'e':{'code':'jam'}; 'e':null; ='e':{'code':'jam'}"},
+    {".e.t>30", "='e':{'t':35}; 'e':null; 'e':{'t':35}"},
+    {".e[n:a].s=on", "='e':[{'n':'a','s':'on'}]; 'e':[{'n':'b','s':null}]; 'e':[{'n':'a','s':'on'}]; 'e':[{'n':'a','s':null}]; ='e':[{'n':'a','s':'on'}]"},
+    /* lists */
+    {".o[*]=cat", "='o':['cat']; 'x':1; 'o':['cat']; 'o':null; ='o':['cat']; 'o':[null]; ='o':['cat']; 'o':''; ='o':['cat']"},
+    {".o[*]=cat", "='o':['cat']; 'o':[1,null]; ='o':['cat']"},
+    {".o[*]=1", "='o':['1']; 'o':null; 'o':[null]; 'o':[1]; 'o':['0']; ='o':['1']"},
+    {".o[*].s=on", "='o':[{'s':'on'},{}]; 'o':[{}]; 'o':[{'s':'on'}]; 'o':[{'s':'off'},{}]; ='o':[{'s':'on'}]"},
+    {".o[*].z[*]=on", "='o':[{'z':['on']}]; 'o':[{'z':null}]; ='o':[{'z':['on']}]"},
+    {".o[*].s=on", "='o':[{'s':'on'}]; 'o':[{'s':null,'s':'off'}]; ='o':[{'s':'on'}]"},
+    {".o[*].t>30", "='o':[{'t':35},{}]; 'o':[{},{'t':null}]; 'o':[{'t':'n/a'}]; 'o':7; 'o':[{'t':35}]; 'o':[{'t':20},{}]; ='o':[{'t':35}]"},
+    /* a probe that is not plugged in does not keep the others from ending an alarm */
+    {".o[*]>30", "='o':[35,null]; 'o':[null,'n/a']; 'o':[35,null]; 'o':[20,null]; ='o':[35,null]; 'o':[20,'n/a']; ='o':[35]"},
+    {".o[*]=1", "='o':[1,null]; 'o':[0,null]; ='o':[1,null]"},
+    {"sql:.o[*] = TRUE", "='o':[true,null]; 'o':[false,null]; ='o':[true,null]"},
+    {"sql:.o[*] > .max", "='o':[35],'max':30; 'o':[20,null]; 'o':[35],'max':30; 'o':[20,null],'max':30; ='o':[35],'max':30"},
+    /* one that drops out does not end an alarm about all elements */
+    {"sql:NOT .o[*] > 30", "='o':[20,20]; 'o':[20,null]; 'o':[20,20]; 'o':[35,null]; ='o':[20,20]"},
+    {"sql:.o[*] NOT BETWEEN 1 AND 9", "='o':[0,0]; 'o':[0,null]; 'o':[0,0]"},
+    {".o[*]!=1", "='o':[0,0]; 'o':[0,null]; 'o':[0,0]"},
+    /* a message without the value of get: is no alarm, but its comparisons count */
+    {"get:.m&sql:.a OR .b", "='a':true,'m':1; 'b':true; 'a':false; 'a':true,'m':1"},
+    /* each value of per: has its own */
+    {"per:.id&sql:.a OR .b", "='id':1,'a':true; ='id':2,'b':true; 'id':1,'a':false; 'id':2,'a':false; ='id':1,'a':true; 'id':2,'b':true"},
+    /* new SUBSCRIBEs, SIGHUP and share groups keep the values, and replays do not change them */
+    {"sql:.a OR .b", "='a':true; 'b':true; !forget; !reload; !merge; 'a':false; 'b':true; 'b':false; ='a':true"},
+    {"sql:.a OR .b", "='a':true; *'a':false; 'a':true; *'b':true; 'a':false; ='a':true"},
+    {"sql:.a OR .b", "=+'a':true; 'a':false; *'a':true; ='a':true"},
+};
+
+/* clang-format on */
+
+/* Write a step of a story as one of a script. */
+static void write_step(const char *step, size_t bytes, char *out, size_t room) {
+    int mark = step[0] == '+' || step[0] == '*' ? 1 : 0;
+    if (step[0] == '!') {
+        snprintf(out, room, "0 %.*s", (int)bytes, step);
+    } else {
+        snprintf(out, room, "0 %.*sa {%.*s}", mark, step, (int)bytes - mark, step + mark);
+    }
+    for (char *quote = out; (quote = strchr(quote, '\'')) != NULL;) {
+        *quote = '"';
+    }
+}
+
+static void test_stories(void) {
+    for (size_t i = 0; i < N_ROWS(stories); i++) {
+        char text[100];
+        snprintf(text, sizeof text, "becomes&%s", stories[i].expression);
+        struct world *world = world_open(text);
+        for (const char *step = stories[i].steps; *step != '\0'; step += strspn(step, "; ")) {
+            bool is_alarm = *step == '=';
+            step += is_alarm;
+            size_t bytes = strcspn(step, ";");
+            write_step(step, bytes, text, sizeof text);
+            CHECK((world_run(world, text)[0] != '\0') == is_alarm, "%s: %s before the end of %s",
+                  stories[i].expression, is_alarm ? "no alarm" : "an alarm", step);
+            step += bytes;
+        }
+    }
+}
+
+static void check_script(struct world *world, const char *script, const char *expected) {
+    const char *got = world_run(world, script);
+    CHECK(strcmp(got, expected) == 0, "%s\n  got      %s\n  expected %s", script, got, expected);
+}
+
+static void test_a_wait_ends_like_an_alarm(void) {
+    check_script(world_open("becomes:1m&sql:.a OR .b"), "0 a {\"a\":true}; 1 a {\"a\":false}; 999",
+                 "");
+    check_script(world_open("becomes:1m&sql:.a OR .b"),
+                 "0 a {\"a\":true}; 1 a {\"b\":true}; 2 a {\"a\":false}; 70 a {\"b\":true}; "
+                 "80 a {\"b\":false}; 90 a {\"a\":true}; 999",
+                 "60 a {\"b\":true}; 150 a {\"a\":true}");
+    check_script(world_open("becomes:3m&$payload<5"), "0 a 2e0; 1 a unavailable; 999", "180 a 2e0");
+    check_script(world_open("becomes:3m&$payload<5&$payload!=unavailable"),
+                 "0 a 2e0; 1 a unavailable; 999", "");
+}
+
+static void test_an_empty_retained_message_is_an_alarm_or_retires_the_device(void) {
+    static const char *const rows[][3] = {
+        {"becomes&$payload!=Home", "0 +a Home; 1 +a -; 2 +a -; 3 +a Home; 4 +a -", "1 a -; 4 a -"},
+        {"becomes&$payload!=Home", "0 +a Work; 1 +a -; 2 +a Work", "0 a Work"},
+        {"becomes&$payload_bytes=0", "0 +a Home; 1 +a -; 2 +a Home; 3 +a -", "1 a -; 3 a -"},
+        {"becomes&sql:LENGTH($payload) = 0", "0 +a -", "0 a -"},
+        {"becomes:1m&$payload!=Home", "0 +a Home; 1 +a -; 999", "61 a -"},
+        /* it is not true */
+        {"becomes&$payload!=Home&$payload_bytes>0", "0 +a Work; 1 +a -; 2 +a Work",
+         "0 a Work; 2 a Work"},
+        {"becomes:1m&$payload<5", "0 +a 2e0; 1 +a -; 999", ""},
+        /* it is true, but not because of $payload, or not for becomes */
+        {"becomes&sql:.ok IS NULL", "0 +a 1; 1 +a -; 2 +a 1", "0 a 1; 2 a 1"},
+        {"silent:1m&$payload!=Home", "0 +a Work; 1 +a -; 999", ""},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        check_script(world_open(rows[i][0]), rows[i][1], rows[i][2]);
+    }
+}
+
+/* As with a state file of version 1.5.0 or earlier, which has no "results". */
+static void test_a_restored_timer_has_the_results_of_its_message(void) {
+    static const char *const scripts[][2] = {
+        {"1 a {\"a\":false}; 999", ""},
+        {"1 a {\"a\":false,\"b\":false}; 999", ""},
+        {"1 a {\"a\":true}; 2 a {\"a\":false}; 999", ""},
+    };
+    for (size_t i = 0; i < N_ROWS(scripts); i++) {
+        struct world *world = world_open("becomes:1m&sql:.a OR .b");
+        CHECK(world_restore(world, "a", "{\"a\":true}", 0), "it is not restored");
+        check_script(world, scripts[i][0], scripts[i][1]);
+    }
+}
+
+static void test_a_replay_does_not_start_a_restored_timer_that_has_ended(void) {
+    struct world *world = world_open("becomes:1m&.t=1");
+    CHECK(world_restore(world, "+a", "1", 0), "it is not restored");
+    check_script(world, "1 a 0; 2 !forget; 2 *a 1; 100 a 1; 999", "160 a 1");
+}
+
+static void test_each_comparison_of_the_longest_expression_counts(void) {
+    enum { N = SF_MAX_OPERATORS + 1 };
+    char filter[4096] = "becomes&sql:.f";
+    char payload[32];
+    for (int i = 1; i < N; i++) { /* names of one and two letters stay below the limit */
+        sprintf(filter + strlen(filter), " OR .%c%c", 'a' + i / 26, 'a' + i % 26);
+    }
+    struct world *world = world_open(filter);
+    CHECK(world_send(world, "a", "{\"f\":true}") == THROTTLE_DELIVER, "the first alarm");
+    for (int i = 1; i < N; i++) {
+        sprintf(payload, "{\"%c%c\":true}", 'a' + i / 26, 'a' + i % 26);
+        CHECK(world_send(world, "a", payload) == THROTTLE_DROP, "%s", payload);
+        (void)world_send(world, "a", "{\"f\":false}");
+        CHECK(world_send(world, "a", "{\"f\":true}") == THROTTLE_DROP, "after %s", payload);
+        strcpy(strchr(payload, ':'), ":false}");
+        (void)world_send(world, "a", payload);
+    }
+    (void)world_send(world, "a", "{\"f\":false}");
+    CHECK(world_send(world, "a", "{\"f\":true}") == THROTTLE_DELIVER, "the second alarm");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_each_operator_with_each_kind_of_value),
+        TEST(test_stories),
+        TEST(test_a_wait_ends_like_an_alarm),
+        TEST(test_an_empty_retained_message_is_an_alarm_or_retires_the_device),
+        TEST(test_a_restored_timer_has_the_results_of_its_message),
+        TEST(test_a_replay_does_not_start_a_restored_timer_that_has_ended),
+        TEST(test_each_comparison_of_the_longest_expression_counts),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

@@ -1,0 +1,722 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Evaluates the tree of the reference. Each question (which text? which number? true?) is a function that asks the
+ * children. Properties are looked up by name each time. */
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/support/reference/reference_internal.h"
+
+struct context {
+    const struct ref_filter *filter;
+    const struct ref_message *message;
+    struct ref_kept *kept;
+    bool has_element; /* the present condition is about one element of a list */
+};
+
+static const struct ref_number unknown_number = {.known = false};
+
+/* ---- three-valued logic ---------------------------------------------------------------------- */
+
+static enum sf_truth truth(bool value) {
+    return value ? SF_TRUE : SF_FALSE;
+}
+
+static enum sf_truth not(enum sf_truth value) {
+    return value == SF_UNKNOWN ? SF_UNKNOWN : truth(value == SF_FALSE);
+}
+
+static enum sf_truth and (enum sf_truth a, enum sf_truth b) {
+    if (a == SF_FALSE || b == SF_FALSE){return SF_FALSE;}
+return a == SF_UNKNOWN || b == SF_UNKNOWN ? SF_UNKNOWN : SF_TRUE;
+}
+
+static enum sf_truth or (enum sf_truth a, enum sf_truth b) { return not(and(not(a), not(b))); }
+
+/* ---- text ------------------------------------------------------------------------------------ */
+
+static struct ref_text payload_of(const struct context *context, const struct ref_node *node,
+                                  bool *is_number_out) {
+    bool is_repeated = false;
+    return ref_payload(context->kept, context->message->payload, node, is_number_out, &is_repeated);
+}
+
+/* A copy in another case. */
+static struct ref_text folded(const struct context *context, struct ref_text text, enum ref_op op) {
+    if (text.text == NULL) {
+        return text;
+    }
+    char *copy = ref_keep(context->kept, text.bytes);
+    for (size_t i = 0; i < text.bytes; i++) {
+        char c = text.text[i];
+        bool lower = op == REF_OP_LOWER && c >= 'A' && c <= 'Z';
+        bool upper = op == REF_OP_UPPER && c >= 'a' && c <= 'z';
+        copy[i] = lower ? (char)(c + ('a' - 'A')) : upper ? (char)(c - ('a' - 'A')) : c;
+    }
+    return (struct ref_text){copy, text.bytes};
+}
+
+static struct ref_text level_of(struct ref_text topic, int wanted) {
+    int n_levels = 1;
+    for (size_t i = 0; i < topic.bytes; i++) {
+        n_levels += topic.text[i] == '/';
+    }
+    size_t start = 0;
+    int level = 0;
+    for (size_t i = 0; topic.text != NULL && i <= topic.bytes; i++) {
+        if (i == topic.bytes || topic.text[i] == '/') {
+            if (level == wanted || level - n_levels == wanted) {
+                return (struct ref_text){topic.text + start, i - start};
+            }
+            level++;
+            start = i + 1;
+        }
+    }
+    return (struct ref_text){NULL, 0};
+}
+
+static struct ref_text text_of(const struct context *context, const struct ref_node *node) {
+    const struct ref_message *message = context->message;
+    struct ref_text found = {NULL, 0};
+    bool is_number = false;
+    switch (node->op) {
+    case REF_OP_STRING:
+        return node->text;
+    case REF_OP_PAYLOAD:
+        return payload_of(context, node, &is_number);
+    case REF_OP_LOWER:
+    case REF_OP_UPPER:
+        return folded(context, text_of(context, node->left), node->op);
+    case REF_OP_TOPIC:
+        return message->topic;
+    case REF_OP_LEVEL:
+        return level_of(message->topic, node->level);
+    case REF_OP_CONTENT_TYPE:
+        return message->content_type;
+    case REF_OP_RESPONSE_TOPIC:
+        return message->response_topic;
+    case REF_OP_CORRELATION_DATA:
+        return message->correlation_data;
+    case REF_OP_USERNAME:
+        return message->username;
+    case REF_OP_CLIENTID:
+        return message->clientid;
+    default:
+        for (size_t i = 0; i < message->n_properties; i++) {
+            if (ref_equal(message->properties[i].name, node->text)) {
+                found = message->properties[i].value;
+            }
+        }
+        return found;
+    }
+}
+
+enum sf_truth ref_boolean(struct ref_text text) {
+    static const char *const words[] = {"false", "true"};
+    for (size_t word = 0; text.text != NULL && word < 2; word++) {
+        size_t same = 0;
+        while (same < text.bytes && same < strlen(words[word])) {
+            char c = text.text[same];
+            char lower = c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c;
+            if (lower != words[word][same]) {
+                break;
+            }
+            same++;
+        }
+        if (same == text.bytes && same == strlen(words[word])) {
+            return truth(word == 1);
+        }
+    }
+    return SF_UNKNOWN;
+}
+
+/* Compares all beginnings of the text with all beginnings of the pattern, in a table. */
+static bool like(struct ref_text text, struct ref_text pattern, struct ref_text escape) {
+    /* starts[i]: where character i of the text starts */
+    size_t *starts = calloc(text.bytes + 1, sizeof *starts);
+    bool *row =
+        calloc(text.bytes + 1,
+               sizeof *row); /* row[i]: the pattern read so far matches the first i characters */
+    if (starts == NULL || row == NULL) {
+        abort();
+    }
+    size_t n = 0;
+    for (size_t i = 0; i < text.bytes; i = starts[n]) {
+        starts[n + 1] = i + ref_character(text.text + i, text.bytes - i);
+        n++;
+    }
+    row[0] = true;
+    for (size_t p = 0; p < pattern.bytes;) {
+        struct ref_text c = {pattern.text + p, ref_character(pattern.text + p, pattern.bytes - p)};
+        p += c.bytes;
+        bool itself = false;
+        if (escape.text != NULL && ref_equal(c, escape)) {
+            c = (struct ref_text){pattern.text + p,
+                                  ref_character(pattern.text + p, pattern.bytes - p)};
+            p += c.bytes;
+            itself = true;
+        }
+        if (!itself && c.text[0] == '%') {
+            for (size_t i = 1; i <= n; i++) {
+                row[i] = row[i] || row[i - 1];
+            }
+            continue;
+        }
+        bool one = !itself && c.text[0] == '_';
+        for (size_t i = n; i > 0; i--) {
+            struct ref_text t = {text.text + starts[i - 1], starts[i] - starts[i - 1]};
+            row[i] = row[i - 1] && (one || ref_equal(t, c));
+        }
+        row[0] = false;
+    }
+    bool matches = row[n];
+    free(starts);
+    free(row);
+    return matches;
+}
+
+static bool holds_at(struct ref_text text, struct ref_text part, size_t at) {
+    return text.bytes >= part.bytes && at <= text.bytes - part.bytes &&
+           ref_equal((struct ref_text){text.text + at, part.bytes}, part);
+}
+
+static bool contains(struct ref_text text, struct ref_text part) {
+    for (size_t at = 0; at + part.bytes <= text.bytes; at++) {
+        if (holds_at(text, part, at)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum sf_truth text_operator(const struct context *context, const struct ref_node *node) {
+    struct ref_text text = text_of(context, node->left);
+    if (text.text == NULL) {
+        return SF_UNKNOWN;
+    }
+    switch (node->op) {
+    case REF_OP_LIKE:
+        return truth(like(text, node->text, node->escape));
+    case REF_OP_CONTAINS:
+        return truth(contains(text, node->text));
+    case REF_OP_STARTSWITH:
+        return truth(holds_at(text, node->text, 0));
+    default:
+        return truth(text.bytes >= node->text.bytes &&
+                     holds_at(text, node->text, text.bytes - node->text.bytes));
+    }
+}
+
+/* ---- numbers --------------------------------------------------------------------------------- */
+
+static bool is_integer_literal(const struct ref_node *node) {
+    bool sign = node->op == REF_OP_PLUS || node->op == REF_OP_MINUS;
+    const struct ref_node *literal = sign ? node->left : node;
+    if (literal->op != REF_OP_LITERAL || !literal->number.is_integer) {
+        return false;
+    }
+    /* The smallest integer already contains its sign. */
+    return !sign || literal->number.integer != INT64_MIN;
+}
+
+static struct ref_number negate(struct ref_number number) {
+    if (!number.known) {
+        return number;
+    }
+    if (!number.is_integer) {
+        return ref_number_real(-number.real);
+    }
+    return number.integer == INT64_MIN ? ref_number_real(9223372036854775808.0)
+                                       : ref_number_integer(-number.integer);
+}
+
+static struct ref_number length_of(struct ref_text text) {
+    int64_t n = 0;
+    for (size_t i = 0; i < text.bytes; n++) {
+        i += ref_character(text.text + i, text.bytes - i);
+    }
+    return text.text == NULL ? unknown_number : ref_number_integer(n);
+}
+
+static struct ref_number floor_of(struct ref_number number) {
+    if (!number.known || number.is_integer) {
+        return number;
+    }
+    const double whole = floor(number.real);
+    return fabs(whole) < 0x1p53 ? ref_number_integer((int64_t)whole) : ref_number_real(whole);
+}
+
+static struct ref_number seconds_of(struct ref_text text, bool is_age) {
+    const struct ref_time time = ref_time_parse(text);
+    if (!time.known || (is_age && time.lacks_zone)) {
+        return unknown_number;
+    }
+    return ref_seconds(is_age ? REF_NOW_MS * 1000 - time.us : time.us);
+}
+
+static struct ref_number number_of(const struct context *context, const struct ref_node *node) {
+    const struct ref_message *message = context->message;
+    switch (node->op) {
+    case REF_OP_LITERAL:
+        return node->number;
+    case REF_OP_QOS:
+        return message->has_qos ? ref_number_integer(message->qos) : unknown_number;
+    case REF_OP_PAYLOAD_BYTES:
+        if (!message->has_payload_bytes) {
+            return unknown_number;
+        }
+        return message->payload_bytes <= INT64_MAX
+                   ? ref_number_integer((int64_t)message->payload_bytes)
+                   : ref_number_real((double)message->payload_bytes);
+    case REF_OP_LENGTH:
+        return length_of(text_of(context, node->left));
+    case REF_OP_FLOOR:
+        return floor_of(number_of(context, node->left));
+    case REF_OP_AGE:
+    case REF_OP_EPOCH:
+        return seconds_of(text_of(context, node->left), node->op == REF_OP_AGE);
+    case REF_OP_PLUS:
+        return number_of(context, node->left);
+    case REF_OP_MINUS:
+        return negate(number_of(context, node->left));
+    case REF_OP_ADD:
+    case REF_OP_SUBTRACT:
+    case REF_OP_MULTIPLY:
+    case REF_OP_DIVIDE:
+    case REF_OP_MOD:
+    case REF_OP_BIT:
+        return ref_number_arithmetic(node->op, number_of(context, node->left),
+                                     number_of(context, node->right));
+    default:
+        break;
+    }
+    struct ref_text text = text_of(context, node);
+    return text.text == NULL ? unknown_number : ref_number_parse(text.text, text.bytes);
+}
+
+/* The number of `node` when it is compared with `other`, which matters for strict_integers. */
+static struct ref_number number_beside(const struct context *context, const struct ref_node *node,
+                                       const struct ref_node *other) {
+    struct ref_number number = number_of(context, node);
+    if (context->filter->strict_integers && node->kind == REF_NAME && node->op != REF_OP_PAYLOAD &&
+        node->op != REF_OP_LOWER && node->op != REF_OP_UPPER && node->op != REF_OP_LEVEL &&
+        is_integer_literal(other) && !number.is_integer) {
+        return unknown_number;
+    }
+    return number;
+}
+
+bool ref_is_constant(const struct ref_node *node) {
+    if (node == NULL) {
+        return true;
+    }
+    return node->kind == REF_NUMBER && node->op != REF_OP_QOS && node->op != REF_OP_PAYLOAD_BYTES &&
+           !ref_is_numeric_function(node->op) && ref_is_constant(node->left) &&
+           ref_is_constant(node->right);
+}
+
+struct ref_number ref_constant(const struct ref_node *node) {
+    static const struct ref_filter no_filter;
+    static const struct ref_message no_message;
+    struct context context = {&no_filter, &no_message, NULL, false};
+    return number_of(&context, node);
+}
+
+/* ---- conditions ------------------------------------------------------------------------------ */
+
+static enum sf_truth truth_of(const struct context *context, const struct ref_node *node);
+
+static enum sf_truth order(const struct context *context, enum ref_op op,
+                           const struct ref_node *left, const struct ref_node *right) {
+    struct ref_number a = number_beside(context, left, right);
+    struct ref_number b = number_beside(context, right, left);
+    if (!a.known || !b.known) {
+        return SF_UNKNOWN;
+    }
+    int compared = ref_number_compare(a, b);
+    switch (op) {
+    case REF_OP_LT:
+        return truth(compared < 0);
+    case REF_OP_LE:
+        return truth(compared <= 0);
+    case REF_OP_GT:
+        return truth(compared > 0);
+    case REF_OP_GE:
+        return truth(compared >= 0);
+    default:
+        return truth(compared == 0);
+    }
+}
+
+static bool is_text(const struct ref_node *node) {
+    return node->kind == REF_NAME || node->kind == REF_STRING;
+}
+
+/* Whether both are numbers of JSON, and within the range of numbers. */
+static bool are_json_numbers(const struct context *context, const struct ref_node *left,
+                             const struct ref_node *right) {
+    bool is_left = false;
+    bool is_right = false;
+    return left->op == REF_OP_PAYLOAD && right->op == REF_OP_PAYLOAD &&
+           payload_of(context, left, &is_left).text != NULL && is_left &&
+           payload_of(context, right, &is_right).text != NULL && is_right &&
+           number_of(context, left).known && number_of(context, right).known;
+}
+
+static enum sf_truth equal(const struct context *context, const struct ref_node *left,
+                           const struct ref_node *right) {
+    if (are_json_numbers(context, left, right)) {
+        return order(context, REF_OP_EQ, left, right);
+    }
+    if (is_text(left) && is_text(right)) {
+        struct ref_text a = text_of(context, left);
+        struct ref_text b = text_of(context, right);
+        return a.text == NULL || b.text == NULL ? SF_UNKNOWN : truth(ref_equal(a, b));
+    }
+    if (left->kind == REF_NUMBER || right->kind == REF_NUMBER) {
+        return order(context, REF_OP_EQ, left, right);
+    }
+    enum sf_truth a = truth_of(context, left);
+    enum sf_truth b = truth_of(context, right);
+    return a == SF_UNKNOWN || b == SF_UNKNOWN ? SF_UNKNOWN : truth(a == b);
+}
+
+static enum sf_truth in(const struct context *context, const struct ref_node *node) {
+    enum sf_truth answer = SF_FALSE;
+    for (const struct ref_node *literal = node->right; literal != NULL; literal = literal->next) {
+        answer = or (answer, equal(context, node->left, literal));
+    }
+    return answer;
+}
+
+/* Whether an expression reads something of the payload that may be there, but cannot be read. */
+static bool reads_unknown(const struct context *context, const struct ref_node *node) {
+    return node != NULL &&
+           ((node->op == REF_OP_PAYLOAD &&
+             ref_payload_is_unknown(context->message->payload, node)) ||
+            reads_unknown(context, node->left) || reads_unknown(context, node->right) ||
+            reads_unknown(context, node->third));
+}
+
+static enum sf_truth plain_is_null(const struct context *context, const struct ref_node *node) {
+    switch (node->kind) {
+    case REF_NAME:
+        return truth(text_of(context, node).text == NULL);
+    case REF_STRING:
+        return SF_FALSE;
+    case REF_NUMBER:
+        return truth(!number_of(context, node).known);
+    case REF_CONDITION:
+        return truth(truth_of(context, node) == SF_UNKNOWN);
+    case REF_NULL:
+        break;
+    }
+    return SF_TRUE;
+}
+
+static enum sf_truth is_null(const struct context *context, const struct ref_node *node) {
+    enum sf_truth answer = plain_is_null(context, node);
+    return answer == SF_TRUE && reads_unknown(context, node) ? SF_UNKNOWN : answer;
+}
+
+static enum sf_truth plain_truth_of(const struct context *context, const struct ref_node *node) {
+    switch (node->op) {
+    case REF_OP_TRUE:
+        return SF_TRUE;
+    case REF_OP_FALSE:
+        return SF_FALSE;
+    case REF_OP_NULL:
+        return SF_UNKNOWN;
+    case REF_OP_RETAIN:
+        return context->message->has_retain ? truth(context->message->retain) : SF_UNKNOWN;
+    case REF_OP_EQ:
+        return equal(context, node->left, node->right);
+    case REF_OP_NE:
+        return not(equal(context, node->left, node->right));
+    case REF_OP_LT:
+    case REF_OP_LE:
+    case REF_OP_GT:
+    case REF_OP_GE:
+        return order(context, node->op, node->left, node->right);
+    case REF_OP_BETWEEN:
+        return and(order(context, REF_OP_GE, node->left, node->right),
+                   order(context, REF_OP_LE, node->left, node->third));
+    case REF_OP_IN:
+        return in(context, node);
+    case REF_OP_LIKE:
+    case REF_OP_CONTAINS:
+    case REF_OP_STARTSWITH:
+    case REF_OP_ENDSWITH:
+        return text_operator(context, node);
+    case REF_OP_IS_NULL:
+        return is_null(context, node->left);
+    case REF_OP_NOT:
+        return not(truth_of(context, node->left));
+    case REF_OP_AND:
+        return and(truth_of(context, node->left), truth_of(context, node->right));
+    case REF_OP_OR:
+        return or (truth_of(context, node->left), truth_of(context, node->right));
+    default:
+        return ref_boolean(text_of(context, node)); /* a name where a condition is expected */
+    }
+}
+
+/* ---- any element of a list ------------------------------------------------------------------- */
+
+/* A condition is asked once for each way to put an index into each [*] of `list`. */
+struct question {
+    struct context context;
+    const struct ref_node *node;
+    const struct ref_node *list;
+    enum sf_truth (*ask)(const struct context *context, const struct ref_node *node);
+    size_t n_values;
+};
+
+static enum sf_truth any_from(struct question *question, struct ref_step *step) {
+    bool is_number = false;
+    step = ref_next_any(step);
+    if (step == NULL) {
+        bool is_there = payload_of(&question->context, question->list, &is_number).text != NULL;
+        question->n_values += is_there ? 1 : 0;
+        return is_there && question->n_values > 256
+                   ? SF_UNKNOWN
+                   : question->ask(&question->context, question->node);
+    }
+    int64_t length = ref_list_length(question->context.message->payload, question->list, step);
+    if (length < 0) {
+        step->index = REF_NO_INDEX;
+        return question->ask(&question->context, question->node);
+    }
+    enum sf_truth answer = SF_FALSE;
+    for (step->index = 0; step->index < (size_t)length; step->index++) {
+        answer = or (answer, any_from(question, step->next));
+    }
+    return answer;
+}
+
+/* The operand with [*] that a condition compares; NULL: there is none. */
+static const struct ref_node *list_of(const struct ref_node *node) {
+    const struct ref_node *const operands[] = {node, node->left, node->right, node->third};
+    bool joins = node->op == REF_OP_AND || node->op == REF_OP_OR || node->op == REF_OP_NOT;
+    for (size_t i = 0; i < (joins ? 0 : 4); i++) {
+        if (operands[i] != NULL && ref_has_list(operands[i])) {
+            return operands[i];
+        }
+    }
+    return NULL;
+}
+
+static enum sf_truth any(const struct context *context, const struct ref_node *node,
+                         const struct ref_node *list,
+                         enum sf_truth (*ask)(const struct context *, const struct ref_node *)) {
+    struct question question = {.context = *context, .node = node, .list = list, .ask = ask};
+    question.context.has_element = true;
+    return any_from(&question, list->steps);
+}
+
+static enum sf_truth is_there(const struct context *context, const struct ref_node *node) {
+    return not(is_null(context, node->left));
+}
+
+/* <> and IS NULL say what no element does. */
+static enum sf_truth truth_for_lists(const struct context *context, const struct ref_node *node,
+                                     const struct ref_node *list) {
+    if (node->op == REF_OP_IS_NULL) {
+        return not(any(context, node, list, is_there));
+    }
+    struct ref_node equality = *node;
+    equality.op = REF_OP_EQ;
+    return node->op == REF_OP_NE ? not(any(context, &equality, list, plain_truth_of))
+                                 : any(context, node, list, plain_truth_of);
+}
+
+/* Give all paths with [*] in `node` the indexes that `list` has now. */
+static void copy_indexes(const struct ref_node *node, const struct ref_node *list) {
+    if (node == NULL) {
+        return;
+    }
+    const struct ref_step *from = list->steps;
+    for (struct ref_step *to = node->steps; ref_next_any(to) != NULL; to = to->next) {
+        to->index = from->index;
+        from = from->next;
+    }
+    copy_indexes(node->left, list);
+    copy_indexes(node->right, list);
+    copy_indexes(node->third, list);
+}
+
+/* ANY. Unlike any_from, it counts elements without a value too, and asks nothing where there is no list. */
+static enum sf_truth same_element_from(struct question *question, struct ref_step *step) {
+    step = ref_next_any(step);
+    if (step == NULL) {
+        copy_indexes(question->node, question->list);
+        return ++question->n_values > 256 ? SF_UNKNOWN
+                                          : truth_of(&question->context, question->node);
+    }
+    int64_t length = ref_list_length(question->context.message->payload, question->list, step);
+    enum sf_truth answer = length < 0 ? SF_UNKNOWN : SF_FALSE;
+    for (step->index = 0; (int64_t)step->index < length; step->index++) {
+        answer = or (answer, same_element_from(question, step->next));
+    }
+    return answer;
+}
+
+static enum sf_truth truth_of(const struct context *context, const struct ref_node *node) {
+    if (node->op == REF_OP_ANY) {
+        struct question question = {
+            .context = *context, .node = node->left, .list = ref_first_list(node)};
+        question.context.has_element = true;
+        return same_element_from(&question, question.list->steps);
+    }
+    const struct ref_node *list = context->has_element ? NULL : list_of(node);
+    enum sf_truth answer =
+        list != NULL ? truth_for_lists(context, node, list) : plain_truth_of(context, node);
+    return node->negated ? not(answer) : answer;
+}
+
+/* ---- kv and tag ------------------------------------------------------------------------------ */
+
+static bool holds(enum ref_op op, int compared) {
+    switch (op) {
+    case REF_OP_KV_LT:
+        return compared < 0;
+    case REF_OP_KV_LE:
+        return compared <= 0;
+    case REF_OP_KV_GT:
+        return compared > 0;
+    default:
+        return compared >= 0;
+    }
+}
+
+/* `is_number`: the value is a number of JSON or an attribute that is one, and not only a text that looks like it. */
+static enum sf_truth clause_for_value(const struct ref_node *clause, struct ref_text text,
+                                      struct ref_number number, bool is_number) {
+    struct ref_number wanted = clause->right->number;
+    if (clause->op != REF_OP_KV_EQ) {
+        return number.known ? truth(holds(clause->op, ref_number_compare(number, wanted)))
+                            : SF_UNKNOWN;
+    }
+    return truth(
+        (text.text != NULL && ref_equal(text, clause->right->text)) ||
+        (is_number && number.known && wanted.known && ref_number_compare(number, wanted) == 0));
+}
+
+/* A kv clause that does not read a User Property. */
+static enum sf_truth clause_truth(const struct context *context, const struct ref_node *clause) {
+    const struct ref_node *key = clause->left;
+    if (plain_is_null(context, key) == SF_TRUE) {
+        return SF_UNKNOWN;
+    }
+    if (key->kind == REF_CONDITION) {
+        return truth(truth_of(context, key) == ref_boolean(clause->right->text));
+    }
+    bool is_number = key->kind == REF_NUMBER;
+    struct ref_text text = {NULL, 0};
+    if (key->op == REF_OP_PAYLOAD) {
+        text = payload_of(context, key, &is_number);
+    } else if (!is_number) {
+        text = text_of(context, key);
+    }
+    return clause_for_value(clause, text, number_of(context, key), is_number);
+}
+
+static enum sf_truth property_truth(const struct context *context, const struct ref_node *clause) {
+    enum sf_truth answer = SF_FALSE;
+    bool is_there = false;
+    for (size_t i = 0; i < context->message->n_properties; i++) {
+        const struct ref_property *property = &context->message->properties[i];
+        if (ref_equal(property->name, clause->text)) {
+            struct ref_text text = property->value;
+            is_there = true;
+            answer = or (answer, clause_for_value(clause, text,
+                                                  ref_number_parse(text.text, text.bytes), false));
+        }
+    }
+    return is_there ? answer : SF_UNKNOWN;
+}
+
+static enum sf_truth kv_truth(const struct context *context, const struct ref_node *clause) {
+    enum sf_truth answer = clause->left == NULL ? property_truth(context, clause)
+                           : ref_has_list(clause->left)
+                               ? any(context, clause, clause->left, clause_truth)
+                               : clause_truth(context, clause);
+    return clause->negated ? not(answer) : answer;
+}
+
+static enum sf_truth tag_truth(const struct context *context, const struct ref_node *tag) {
+    enum sf_truth answer = SF_UNKNOWN;
+    for (size_t i = 0; i < context->message->n_properties && answer != SF_TRUE; i++) {
+        const struct ref_property *property = &context->message->properties[i];
+        if (ref_equal(property->name, context->filter->tag_key)) {
+            answer = truth(ref_equal(property->value, tag->text));
+        }
+    }
+    return tag->op == REF_OP_TAG_ANY ? SF_TRUE : answer;
+}
+
+static enum sf_truth evaluate(const struct context *context) {
+    const struct ref_filter *filter = context->filter;
+    if (filter->dialect == SF_DIALECT_SQL) {
+        return truth_of(context, filter->root);
+    }
+    bool is_kv = filter->dialect == SF_DIALECT_KV;
+    enum sf_truth answer = truth(is_kv);
+    for (const struct ref_node *node = filter->root; node != NULL; node = node->next) {
+        answer =
+            is_kv ? and(answer, kv_truth(context, node)) : or (answer, tag_truth(context, node));
+    }
+    return answer;
+}
+
+static void forget(struct ref_kept *kept) {
+    for (size_t i = 0; i < REF_MAX_KEPT; i++) {
+        free(kept->texts[i]);
+    }
+}
+
+enum sf_truth ref_eval(const struct ref_filter *filter, const struct ref_message *message) {
+    struct ref_kept kept = {.next = 0};
+    struct context context = {filter, message, &kept, false};
+    enum sf_truth answer =
+        message->n_properties > SF_MAX_PROPERTIES ? SF_FALSE : evaluate(&context);
+    forget(&kept);
+    return answer;
+}
+
+/* ---- repeated names -------------------------------------------------------------------------- */
+
+static enum sf_truth is_path_repeated(const struct context *context, const struct ref_node *node) {
+    bool is_number = false;
+    bool is_twice = false;
+    (void)ref_payload(context->kept, context->message->payload, node, &is_number, &is_twice);
+    return truth(is_twice);
+}
+
+static bool is_repeated(const struct ref_node *node, const struct ref_message *message) {
+    size_t n = 0;
+    for (size_t i = 0; i < message->n_properties && node->op == REF_OP_PROPERTY; i++) {
+        n += ref_equal(message->properties[i].name, node->text);
+    }
+    bool is_twice = n > 1;
+    if (node->op == REF_OP_PAYLOAD) {
+        struct ref_kept kept = {.next = 0};
+        struct context context = {NULL, message, &kept, false};
+        /* The name of a list can be repeated even if the list is empty. */
+        is_twice = is_path_repeated(&context, node) == SF_TRUE ||
+                   (ref_has_list(node) && any(&context, node, node, is_path_repeated) == SF_TRUE);
+        forget(&kept);
+    }
+    return is_twice;
+}
+
+static bool reads_repeated(const struct ref_node *node, const struct ref_message *message) {
+    return node != NULL &&
+           (is_repeated(node, message) || reads_repeated(node->left, message) ||
+            reads_repeated(node->right, message) || reads_repeated(node->third, message));
+}
+
+bool ref_has_repeated(const struct ref_filter *filter, const struct ref_message *message) {
+    return reads_repeated(filter->root, message);
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The syntax tree of the reference, and what its files share. */
+#ifndef TESTS_SUPPORT_REFERENCE_INTERNAL_H
+#define TESTS_SUPPORT_REFERENCE_INTERNAL_H
+
+#include "tests/support/reference/reference.h"
+
+enum ref_kind {
+    REF_NAME,
+    REF_STRING,
+    REF_NUMBER,
+    REF_CONDITION,
+    REF_NULL,
+};
+
+enum ref_op {
+    /* operands */
+    REF_OP_PROPERTY, /* text */
+    REF_OP_TOPIC,
+    REF_OP_LEVEL, /* level */
+    REF_OP_CONTENT_TYPE,
+    REF_OP_RESPONSE_TOPIC,
+    REF_OP_CORRELATION_DATA,
+    REF_OP_USERNAME,
+    REF_OP_CLIENTID,
+    REF_OP_QOS,
+    REF_OP_PAYLOAD_BYTES,
+    REF_OP_RETAIN,
+    REF_OP_PAYLOAD, /* steps; none: all of it */
+    REF_OP_LOWER,   /* left; the next five too */
+    REF_OP_UPPER,
+    REF_OP_LENGTH,
+    REF_OP_FLOOR,
+    REF_OP_AGE,
+    REF_OP_EPOCH,
+    REF_OP_STRING,  /* text */
+    REF_OP_LITERAL, /* number */
+    REF_OP_TRUE,
+    REF_OP_FALSE,
+    REF_OP_NULL,
+    /* arithmetic */
+    REF_OP_PLUS, /* sign: left */
+    REF_OP_MINUS,
+    REF_OP_ADD,
+    REF_OP_SUBTRACT,
+    REF_OP_MULTIPLY,
+    REF_OP_DIVIDE,
+    REF_OP_MOD,
+    REF_OP_BIT,
+    /* conditions */
+    REF_OP_EQ,
+    REF_OP_NE,
+    REF_OP_LT,
+    REF_OP_LE,
+    REF_OP_GT,
+    REF_OP_GE,
+    REF_OP_BETWEEN, /* left, right .. third */
+    REF_OP_IN,      /* left, literals from right by ->next */
+    REF_OP_LIKE,    /* left, text is the pattern, escape the character */
+    REF_OP_CONTAINS,
+    REF_OP_STARTSWITH,
+    REF_OP_ENDSWITH,
+    REF_OP_IS_NULL,
+    REF_OP_NOT,
+    REF_OP_AND,
+    REF_OP_OR,
+    REF_OP_ANY, /* left */
+    /* kv: text is the name of a User Property, or left something else that is read, right the value (a string or a
+     * number); tag: text is the tag */
+    REF_OP_KV_EQ,
+    REF_OP_KV_LT,
+    REF_OP_KV_LE,
+    REF_OP_KV_GT,
+    REF_OP_KV_GE,
+    REF_OP_TAG,
+    REF_OP_TAG_ANY,
+};
+
+static inline bool ref_is_numeric_function(enum ref_op op) {
+    return op >= REF_OP_LENGTH && op <= REF_OP_EPOCH;
+}
+
+/* Of a path into the payload. */
+struct ref_step {
+    struct ref_text name;
+    struct ref_text value; /* of [name:value]; .text NULL: it is another step */
+    bool is_index;
+    bool is_any;  /* [*]: the evaluator tries each index */
+    size_t index; /* REF_NO_INDEX: nothing is there */
+    struct ref_step *next;
+};
+
+#define REF_NO_INDEX SIZE_MAX
+
+struct ref_node {
+    enum ref_op op;
+    enum ref_kind kind;
+    bool negated; /* NOT BETWEEN, NOT IN, NOT LIKE ..., IS NOT NULL */
+    struct ref_node *left;
+    struct ref_node *right;
+    struct ref_node *third;
+    struct ref_node *next;
+    struct ref_step *steps;
+    struct ref_text text;
+    struct ref_text escape; /* .text NULL: none */
+    struct ref_number number;
+    int level;
+};
+
+/* Decoded strings of a payload: as many as are looked at at the same time. */
+#define REF_MAX_KEPT 4
+
+struct ref_kept {
+    char *texts[REF_MAX_KEPT];
+    size_t next;
+};
+
+struct ref_filter {
+    enum sf_dialect dialect;
+    bool strict_integers;
+    bool is_rule;
+    struct ref_text tag_key;
+    struct ref_node *root;
+    struct ref_chunk *chunks; /* all memory of this filter */
+    ref_codes codes;          /* errors found so far */
+    size_t n_searches;
+};
+
+#define REF_CODE(status) ((ref_codes)1 << (status))
+
+/* Zeroed memory that lives as long as the filter. */
+void *ref_allocate(struct ref_filter *filter, size_t bytes);
+struct ref_node *ref_node(struct ref_filter *filter, enum ref_op op, enum ref_kind kind);
+
+bool ref_is_space(char c);
+struct ref_text ref_trim(struct ref_text text);
+bool ref_equal(struct ref_text left, struct ref_text right);
+/* 0 to 15, -1 for anything else */
+int ref_hex(char c);
+
+/* The bytes of the character that starts at text[0]. A byte that is not UTF-8 counts as one. */
+size_t ref_character(const char *text, size_t bytes);
+
+/* Parse `text`, which is decoded and valid UTF-8. Sets filter->root and filter->codes. */
+void ref_parse_sql(struct ref_filter *filter, struct ref_text text);
+
+/* Memory for a text that is looked at now, in place of the oldest. */
+char *ref_keep(struct ref_kept *kept, size_t bytes);
+
+/* Add a step to the path of `node`. */
+void ref_add_step(struct ref_filter *filter, struct ref_node *node, struct ref_step step);
+
+/* The text of a REF_OP_PAYLOAD; .text NULL: missing. *is_number_out: it is a number of JSON. *is_repeated_out: there is another
+ * member of the same name on the way to it. */
+struct ref_text ref_payload(struct ref_kept *kept, struct ref_text payload,
+                            const struct ref_node *node, bool *is_number_out,
+                            bool *is_repeated_out);
+
+/* How many elements the list has that the steps before `list` lead to. -1: there is no list. */
+int64_t ref_list_length(struct ref_text payload, const struct ref_node *node,
+                        const struct ref_step *list);
+
+/* Whether `node` is a path with [*]. */
+bool ref_has_list(const struct ref_node *node);
+
+/* The first path with [*] in an expression. NULL: there is none. */
+const struct ref_node *ref_first_list(const struct ref_node *node);
+
+/* The first [*] from this step on. NULL: there is none. */
+struct ref_step *ref_next_any(struct ref_step *step);
+
+/* Whether the payload may have a value for a REF_OP_PAYLOAD, but cannot be read. */
+bool ref_payload_is_unknown(struct ref_text payload, const struct ref_node *node);
+
+/* The attribute of this name ($ included), as a node; NULL: there is none. */
+struct ref_node *ref_attribute(struct ref_filter *filter, struct ref_text name);
+
+/* True or false in any letter case, otherwise unknown. */
+enum sf_truth ref_boolean(struct ref_text text);
+
+/* A number that is not finite is not known. */
+struct ref_number ref_number_integer(int64_t integer);
+struct ref_number ref_number_real(double real);
+struct ref_number ref_number_arithmetic(enum ref_op op, struct ref_number left,
+                                        struct ref_number right);
+
+struct ref_time {
+    bool known;
+    bool is_iso;
+    bool lacks_zone;
+    int64_t us; /* since 1970 */
+};
+
+/* `text` can be missing. */
+struct ref_time ref_time_parse(struct ref_text text);
+struct ref_number ref_seconds(int64_t us);
+
+/* The value of an operand that reads no message: literals, signs, arithmetic. */
+struct ref_number ref_constant(const struct ref_node *node);
+bool ref_is_constant(const struct ref_node *node);
+
+#endif

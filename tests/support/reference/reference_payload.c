@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Reads payloads for the reference: the whole document for every question, by recursive functions for the rules of
+ * RFC 8259, and for what devices send beside them (LANGUAGE, what counts as JSON). */
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/support/reference/reference_internal.h"
+
+/* What is left of a document. After a fault `fine` is false, and nothing counts any more. */
+struct reader {
+    const char *at;
+    const char *end;
+    size_t depth;
+    bool fine;
+};
+
+static void read_value(struct reader *r, struct ref_text *value_out);
+
+static bool take(struct reader *r, char c) {
+    bool found = r->at < r->end && *r->at == c;
+    r->at += found ? 1 : 0;
+    return found;
+}
+
+static void need(struct reader *r, char c) {
+    r->fine = take(r, c) && r->fine;
+}
+
+static void skip_space(struct reader *r) {
+    while (take(r, ' ') || take(r, '\t') || take(r, '\r') || take(r, '\n')) {
+    }
+}
+
+static char *allocate(size_t bytes) {
+    char *text = malloc(bytes + 1);
+    if (text == NULL) {
+        abort();
+    }
+    return text;
+}
+
+char *ref_keep(struct ref_kept *kept, size_t bytes) {
+    char *text = allocate(bytes);
+    free(kept->texts[kept->next]);
+    kept->texts[kept->next] = text;
+    kept->next = (kept->next + 1) % REF_MAX_KEPT;
+    return text;
+}
+
+/* ---- strings ---------------------------------------------------------------------------------- */
+
+static void read_string(struct reader *r) {
+    need(r, '"');
+    while (r->fine && !take(r, '"')) {
+        if (r->at == r->end || (unsigned char)*r->at < 0x20) {
+            r->fine = false;
+        } else if (*r->at++ == '\\') {
+            size_t digits = take(r, 'u') ? 4 : 0;
+            bool known = r->at < r->end && *r->at != '\0' && strchr("\"\\/bfnrt", *r->at) != NULL;
+            r->fine = digits > 0 || known;
+            r->at += digits > 0 || !known ? 0 : 1;
+            for (; digits > 0; digits--) {
+                r->fine = r->fine && r->at < r->end && ref_hex(*r->at) >= 0;
+                r->at += r->fine ? 1 : 0;
+            }
+        }
+    }
+}
+
+static unsigned code_unit(const char *escape) {
+    unsigned code = 0;
+    for (size_t i = 2; i < 6; i++) {
+        code = code * 16 + (unsigned)ref_hex(escape[i]);
+    }
+    return code;
+}
+
+static size_t write_character(char *out, unsigned code) {
+    if (code < 0x80) {
+        out[0] = (char)code;
+        return 1;
+    }
+    if (code < 0x800) {
+        out[0] = (char)(0xC0 | code >> 6);
+        out[1] = (char)(0x80 | (code & 63));
+        return 2;
+    }
+    if (code < 0x10000) {
+        out[0] = (char)(0xE0 | code >> 12);
+        out[1] = (char)(0x80 | (code >> 6 & 63));
+        out[2] = (char)(0x80 | (code & 63));
+        return 3;
+    }
+    out[0] = (char)(0xF0 | code >> 18);
+    out[1] = (char)(0x80 | (code >> 12 & 63));
+    out[2] = (char)(0x80 | (code >> 6 & 63));
+    out[3] = (char)(0x80 | (code & 63));
+    return 4;
+}
+
+/* Write the characters of a valid string, which has its quotes. Returns their bytes. */
+static size_t decode(struct ref_text string, char *out) {
+    size_t n = 0;
+    for (size_t i = 1; i + 1 < string.bytes; i++) {
+        const char *at = string.text + i;
+        if (*at != '\\') {
+            out[n++] = *at;
+        } else if (at[1] == 'u') {
+            unsigned code = code_unit(at);
+            bool pair = code >= 0xD800 && code < 0xDC00 && i + 12 < string.bytes && at[6] == '\\' &&
+                        at[7] == 'u' && code_unit(at + 6) >= 0xDC00 && code_unit(at + 6) < 0xE000;
+            if (pair) {
+                code = 0x10000 + (code - 0xD800) * 0x400 + (code_unit(at + 6) - 0xDC00);
+            } else if (code >= 0xD800 && code < 0xE000) {
+                code = 0xFFFD;
+            }
+            n += write_character(out + n, code);
+            i += pair ? 11 : 5;
+        } else {
+            const char *known = strchr("b\bf\fn\nr\rt\t", at[1]);
+            out[n++] = known != NULL ? known[1] : at[1];
+            i++;
+        }
+    }
+    return n;
+}
+
+/* ---- everything else -------------------------------------------------------------------------- */
+
+static void read_digits(struct reader *r) {
+    const char *start = r->at;
+    while (r->at < r->end && *r->at >= '0' && *r->at <= '9') {
+        r->at++;
+    }
+    r->fine = r->fine && r->at > start;
+}
+
+/* Without its sign. */
+static void read_number(struct reader *r) {
+    if (!take(r, '0')) {
+        read_digits(r);
+    }
+    if (take(r, '.')) {
+        read_digits(r);
+    }
+    if (take(r, 'e') || take(r, 'E')) {
+        (void)(take(r, '+') || take(r, '-'));
+        read_digits(r);
+    }
+}
+
+static void read_members(struct reader *r, char open, char close) {
+    need(r, open);
+    r->fine = r->fine && ++r->depth <= 200;
+    skip_space(r);
+    for (bool more = !take(r, close); more && r->fine;) {
+        skip_space(r);
+        if (open == '{') {
+            read_string(r);
+            skip_space(r);
+            need(r, ':');
+            skip_space(r);
+        }
+        read_value(r, NULL);
+        skip_space(r);
+        more = take(r, ',');
+        if (!more) {
+            need(r, close);
+        }
+    }
+    r->depth--;
+}
+
+static void read_word(struct reader *r, const char *word) {
+    while (*word != '\0') {
+        need(r, *word++);
+    }
+}
+
+static void read_value(struct reader *r, struct ref_text *value_out) {
+    const char *start = r->at;
+    switch (r->at < r->end ? *r->at : '\0') {
+    case '{':
+        read_members(r, '{', '}');
+        break;
+    case '[':
+        read_members(r, '[', ']');
+        break;
+    case '"':
+        read_string(r);
+        break;
+    case 't':
+        read_word(r, "true");
+        break;
+    case 'f':
+        read_word(r, "false");
+        break;
+    case 'n':
+        read_word(r, "null");
+        break;
+    case 'N':
+        read_word(r, "NaN");
+        break;
+    case 'I':
+        read_word(r, "Infinity");
+        break;
+    case '-':
+        r->at++;
+        if (r->at < r->end && *r->at == 'I') {
+            read_word(r, "Infinity");
+        } else {
+            read_number(r);
+        }
+        break;
+    default:
+        read_number(r);
+        break;
+    }
+    if (value_out != NULL) {
+        *value_out = (struct ref_text){start, (size_t)(r->at - start)};
+    }
+}
+
+/* ---- paths ------------------------------------------------------------------------------------ */
+
+static struct ref_text step_into(struct ref_text value, const struct ref_step *step,
+                                 bool *is_repeated);
+
+/* Whether a valid string, which has its quotes, has these characters. */
+static bool has_characters(struct ref_text string, struct ref_text characters) {
+    char *text = allocate(string.bytes);
+    bool is_equal = ref_equal((struct ref_text){text, decode(string, text)}, characters);
+    free(text);
+    return is_equal;
+}
+
+static bool are_same_strings(struct ref_text a, struct ref_text b) {
+    char *text = allocate(a.bytes);
+    bool is_equal = has_characters(b, (struct ref_text){text, decode(a, text)});
+    free(text);
+    return is_equal;
+}
+
+/* Whether an element is one that [name:value] asks for. */
+static bool fits(struct ref_text element, const struct ref_step *step, bool *is_repeated) {
+    struct ref_text member =
+        step_into(element, &(struct ref_step){.name = step->name}, is_repeated);
+    if (member.text == NULL || member.text[0] == 'n') {
+        return false;
+    }
+    if (member.text[0] == '"') {
+        return has_characters(member, step->value);
+    }
+    struct ref_number a = ref_number_parse(member.text, member.bytes);
+    struct ref_number b = ref_number_parse(step->value.text, step->value.bytes);
+    return ref_equal(member, step->value) || (a.known && b.known && ref_number_compare(a, b) == 0);
+}
+
+/* The last member of that name, or that element, of a valid value; .text NULL: there is none. *is_repeated is set if there are
+ * several. */
+static struct ref_text step_into(struct ref_text value, const struct ref_step *step,
+                                 bool *is_repeated) {
+    struct reader r = {value.text + 1, value.text + value.bytes, 0, true};
+    struct ref_text found = {NULL, 0};
+    struct ref_text found_name = {NULL, 0};
+    bool is_selector = step->value.text != NULL;
+    bool is_object = value.text[0] == '{';
+    if ((!is_object && value.text[0] != '[') || (!is_selector && is_object == step->is_index)) {
+        return found;
+    }
+    skip_space(&r);
+    for (size_t i = 0; *r.at != '}' && *r.at != ']'; i++) {
+        (void)take(&r, ',');
+        skip_space(&r);
+        bool here = i == step->index;
+        struct ref_text name = {NULL, 0};
+        if (is_object) {
+            const char *start = r.at;
+            read_string(&r);
+            name = (struct ref_text){start, (size_t)(r.at - start)};
+            here = has_characters(name, step->name);
+            skip_space(&r);
+            need(&r, ':');
+            skip_space(&r);
+        }
+        struct ref_text inner;
+        read_value(&r, &inner);
+        skip_space(&r);
+        here = is_selector ? fits(inner, step, is_repeated) : here;
+        *is_repeated =
+            *is_repeated || (found_name.text != NULL && are_same_strings(name, found_name));
+        found_name = here ? name : found_name;
+        *is_repeated = *is_repeated || (here && found.text != NULL);
+        found = here ? inner : found;
+    }
+    return found;
+}
+
+/* ---- the whole -------------------------------------------------------------------------------- */
+
+/* Without a byte order mark, and without NULs and white space at the end. */
+static struct ref_text clean(struct ref_text payload) {
+    if (payload.bytes >= 3 && memcmp(payload.text, "\xEF\xBB\xBF", 3) == 0) {
+        payload.text += 3;
+        payload.bytes -= 3;
+    }
+    while (payload.bytes > 0 && strchr(" \t\r\n", payload.text[payload.bytes - 1]) != NULL) {
+        payload.bytes--; /* strchr finds the NUL too */
+    }
+    return payload;
+}
+
+/* Read a whole document. False: it is not valid. */
+static bool read_document(struct ref_text payload, struct ref_text *value_out) {
+    struct reader r = {payload.text, payload.text + payload.bytes, 0, true};
+    skip_space(&r);
+    read_value(&r, value_out);
+    skip_space(&r);
+    return r.fine && r.at == r.end;
+}
+
+bool ref_payload_is_unknown(struct ref_text payload, const struct ref_node *node) {
+    if (payload.text == NULL) {
+        return false;
+    }
+    bool is_long = payload.bytes > SF_MAX_PAYLOAD_BYTES;
+    if (node->steps == NULL) {
+        return is_long;
+    }
+    struct ref_text value;
+    payload = clean(payload);
+    struct ref_text start = ref_trim(payload);
+    /* JSON in UTF-16 or UTF-32 begins with these bytes. */
+    while (start.bytes > 0 && memchr("\0\xFE\xFF", start.text[0], 3) != NULL) {
+        start = ref_trim((struct ref_text){start.text + 1, start.bytes - 1});
+    }
+    char opening = node->steps->is_index ? '[' : '{';
+    return start.bytes > 0 &&
+           (start.text[0] == opening ||
+            (node->steps->value.text != NULL && start.text[0] == '{')) &&
+           (is_long || !read_document(payload, &value));
+}
+
+struct ref_text ref_payload(struct ref_kept *kept, struct ref_text payload,
+                            const struct ref_node *node, bool *is_number_out,
+                            bool *is_repeated_out) {
+    struct ref_text missing = {NULL, 0};
+    *is_number_out = false;
+    *is_repeated_out = false;
+    if (payload.text == NULL || payload.bytes > SF_MAX_PAYLOAD_BYTES) {
+        return missing;
+    }
+    payload = clean(payload);
+    if (node->steps == NULL) {
+        return ref_trim(payload);
+    }
+    struct ref_text value;
+    if (!read_document(payload, &value)) {
+        return missing;
+    }
+    for (const struct ref_step *step = node->steps; step != NULL && value.text != NULL;
+         step = step->next) {
+        value = step_into(value, step, is_repeated_out);
+    }
+    if (value.text == NULL || value.text[0] == 'n') {
+        return missing;
+    }
+    char first = value.text[value.text[0] == '-' ? 1 : 0];
+    *is_number_out = first >= '0' && first <= '9';
+    if (value.text[0] != '"') {
+        return value;
+    }
+    char *text = ref_keep(kept, value.bytes);
+    return (struct ref_text){text, decode(value, text)};
+}
+
+int64_t ref_list_length(struct ref_text payload, const struct ref_node *node,
+                        const struct ref_step *list) {
+    struct ref_text value;
+    bool is_repeated = false;
+    if (payload.text == NULL || payload.bytes > SF_MAX_PAYLOAD_BYTES ||
+        !read_document(clean(payload), &value)) {
+        return -1;
+    }
+    for (const struct ref_step *step = node->steps; step != list && value.text != NULL;
+         step = step->next) {
+        value = step_into(value, step, &is_repeated);
+    }
+    if (value.text == NULL || value.text[0] != '[') {
+        return -1;
+    }
+    struct ref_step element = {.is_index = true};
+    while (step_into(value, &element, &is_repeated).text != NULL) {
+        element.index++;
+    }
+    return (int64_t)element.index;
+}
