@@ -42,7 +42,7 @@ struct alarm_observer {
 
 /* The last message that READ has allowed for a client. A READ with another topic address, or after another event, is
  * for a new message. A will can reuse the address without an event; then a dropped copy for an MQTT 3 client counts as
- * delivered (docs/rare-cases.md). */
+ * delivered (tests/rare-cases.md). */
 struct last_read {
     const char *topic; /* only compared */
     uint64_t event;    /* queue_entry.event */

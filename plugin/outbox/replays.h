@@ -19,7 +19,7 @@ bool replays_defer(const struct pending *pending, uint8_t qos) __attribute__((wa
 
 /* The client unsubscribes. If the schedule has just sent retained alarms, and they fit the buffer, assume that the
  * client reads them before it asks for more. Otherwise a client that polls would seem ever slower. A client that does
- * not read them can overflow the buffer, as without the plugin (docs/rare-cases.md). NULL is allowed. */
+ * not read them can overflow the buffer, as without the plugin (tests/rare-cases.md). NULL is allowed. */
 void replays_unsubscribed(const struct schedule *schedule);
 
 #endif

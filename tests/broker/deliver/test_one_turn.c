@@ -43,7 +43,7 @@ static size_t count_after_pause(struct raw *reader) {
 static const struct {
     const char *older;
     const char *newer;
-    bool only_wills; /* a PUBREL looks like the replay here: see docs/rare-cases.md */
+    bool only_wills; /* a PUBREL looks like the replay here: see tests/rare-cases.md */
 } overlaps[] = {
     {"cmd/#", "freezer/1?changed:.t", false},
     {"cmd/#", "freezer/1?silent:1s", false},

@@ -83,7 +83,7 @@ class Pair:
         self.compare(given_up)
         for topic in given_up:
             assert self.unsubscribe(topic)[0] == NO_SUBSCRIPTION, 'a group that was left is back'
-            # The crash may have brought back the witness (docs/rare-cases.md). Joining and leaving removes it.
+            # The crash may have brought back the witness (tests/rare-cases.md). Joining and leaving removes it.
             self.subscribe(topic, '.v>0')
             self.unsubscribe(topic)
         self.leave()

@@ -49,7 +49,7 @@ static void test_a_number_outlasts_the_interval_of_every(void) {
 }
 
 /* Another plugin moves the subscription out of its markers. Each copy is then offered to all filters of the client, so a
- * spike can confirm itself (docs/rare-cases.md). */
+ * spike can confirm itself (tests/rare-cases.md). */
 static void test_in_doubt_a_spike_arrives_only_with_overlapping_subscriptions(void) {
     for (int overlaps = 0; overlaps < 2; overlaps++) {
         begin(NO_STATE OTHER("command"));

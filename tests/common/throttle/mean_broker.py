@@ -101,7 +101,7 @@ class History:
         self.leave()
         self.broker.process.terminate()
         self.broker.await_exit()
-        # A second restart in one interval can deliver waiting messages unchanged (docs/rare-cases.md).
+        # A second restart in one interval can deliver waiting messages unchanged (tests/rare-cases.md).
         if self.restarts and self.model.now - self.restarts[-1] < self.model.every and not self.model.options.has_get:
             self.unmodelled |= {message.members['n'] for key in self.model.keys.values() for message in key.waiting}
         self.model.restart()

@@ -216,7 +216,7 @@ def test_a_crash_repeats_an_alarm_with_a_prefix_after_its_reminder():
 
 
 def test_a_first_prefix_meets_a_retained_message_in_the_queue():
-    """Shrunk from `--prefixes absences --seed 723874574`. docs/rare-cases.md has this as "A client gets its first prefix".
+    """Shrunk from `--prefixes absences --seed 723874574`. tests/rare-cases.md has this as "A client gets its first prefix".
 
     The plain subscription's copy of 2 is still queued when the prefix comes. The two copies swap their Subscription Identifiers, by
     which the judge goes. Each callback gets the right payload once.
