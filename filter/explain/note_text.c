@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What all notes use: writing a note, and turning a field into text and back. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "filter/explain/notes.h"
+#include "filter/json/path.h"
+#include "filter/parse/canonical.h"
+#include "filter/parse/parse.h"
+
+void sf_note(const struct sf_notes *notes, const char *format, ...) {
+    char text[SF_NOTE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    notes->write(notes->user, text, strlen(text));
+}
+
+struct sf_shown sf_notes_show_field(struct sf_arena *arena, enum sf_dialect dialect,
+                                    bool is_for_option, const struct sf_field *field) {
+    struct sf_buffer key = {.arena = arena};
+    struct sf_buffer text = {.arena = arena};
+    (dialect == SF_DIALECT_KV ? sf_canonical_write_key : sf_canonical_write_field)(&key, field);
+    for (size_t i = 0; i < key.bytes; i++) {
+        const bool needs_escape = is_for_option && (key.data[i] == ' ' || key.data[i] == ',');
+        sf_buffer_print(&text, needs_escape ? "%%%02X" : "%c", key.data[i]);
+    }
+    return key.failed || text.failed ? (struct sf_shown){"the field"}
+                                     : sf_show(sf_buffer_text(&text));
+}
+
+struct sf_shown sf_show_member(struct sf_text name, bool is_for_option) {
+    struct sf_arena arena;
+    sf_arena_init(&arena, NULL, 0, SIZE_MAX);
+    struct sf_buffer path = {.arena = &arena};
+    sf_path_add_name(&path, name);
+    struct sf_shown shown = {"the field"};
+    if (!path.failed) {
+        const struct sf_field field = {SF_SOURCE_PAYLOAD, sf_buffer_text(&path)};
+        shown = sf_notes_show_field(&arena, is_for_option ? SF_DIALECT_KV : SF_DIALECT_SQL,
+                                    is_for_option, &field);
+    }
+    sf_arena_deinit(&arena);
+    return shown;
+}
+
+bool sf_notes_parse_key(struct sf_arena *arena, struct sf_text text, struct sf_field *field_out) {
+    struct sf_parse parse = {
+        .sent = text, .arena = arena, .max_payload_bytes = SF_MAX_PAYLOAD_BYTES};
+    return text.bytes > 0 && sf_parse_key(&parse, text, 0, field_out);
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/explain/path_test.h"
+
+#include "filter/eval/message.h"
+
+bool sf_path_test_open(struct sf_text payload, struct sf_buffer *path, struct sf_path_test *test) {
+    /* Compile as a rule, so that nothing in the path is taken for an escape. */
+    const struct sf_options options = {.is_rule = true};
+    const bool is_short = path->bytes <= SF_MAX_TESTED_PATH_BYTES;
+    sf_buffer_add_string(path, " IS NOT NULL");
+    test->schema = sf_schema_new();
+    if (!is_short || path->failed || test->schema == NULL ||
+        sf_compile(test->schema, &options, path->data, path->bytes, &test->filter, NULL) != SF_OK) {
+        return false;
+    }
+    test->message = sf_message_new(test->schema);
+    if (test->message == NULL || sf_message_reset(test->message) != SF_OK) {
+        return false;
+    }
+    (void)sf_message_set_payload(test->message, payload.data, payload.bytes);
+    return true;
+}
+
+void sf_path_test_close(struct sf_path_test *test) {
+    sf_message_free(test->message);
+    sf_filter_unref(test->filter);
+    sf_schema_free(test->schema);
+}
+
+bool sf_notes_has_path(struct sf_arena *arena, const struct sf_message *message,
+                       struct sf_text path) {
+    const struct sf_text payload = {message->json.text, message->json.bytes};
+    struct sf_buffer text = {.arena = arena};
+    struct sf_path_test test = {0};
+    sf_buffer_add(&text, path.data, path.bytes);
+    const bool has_value =
+        sf_path_test_open(payload, &text, &test) && sf_eval(test.filter, test.message) == SF_TRUE;
+    sf_path_test_close(&test);
+    return has_value;
+}
