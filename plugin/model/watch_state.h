@@ -12,19 +12,19 @@
 enum { WATCH_NEW_TERMS = 1, WATCH_LOST_COUNTERS = 2, WATCH_CHANGES = WATCH_NEW_TERMS | WATCH_LOST_COUNTERS };
 
 struct watch_state {
-    uint32_t unjudged;        /* equals subscription_dropped while each copy held back lacked a field */
-    uint16_t n_unambiguous;   /* copies in which no [key:value] fitted several elements */
-    uint8_t n_missing;        /* copies that were held back for a missing value */
-    uint8_t n_examined;       /* copies that were examined for lists */
-    uint8_t n_operand_checks; /* copies that were examined for a suspect operand */
-    uint8_t per_found;        /* the fields of per: and except: that a message has had (per_lint.h) */
-    uint8_t n_without_per;    /* copies that lacked one of the others */
-    uint8_t n_except_checks;  /* copies that were examined only for the fields of except: */
-    uint8_t n_times;          /* copies that DETECT_EARLY_TIME has seen */
-    bool saw_plain : 1;       /* a copy that was held back for a missing value was a text or an image */
-    bool told_format : 1;     /* a note has said that a payload was not JSON, or could not be decoded */
-    bool told_size : 1;       /* a note has said that a payload was too long */
-    uint16_t pending;         /* the changes above, and the detectors that still run. READ tests only this word */
+    uint32_t unjudged;          /* equals subscription_dropped while each copy held back lacked a field */
+    uint16_t n_unambiguous;     /* copies in which no [key:value] fitted several elements */
+    uint8_t n_missing;          /* copies that were held back for a missing value */
+    uint8_t n_examined;         /* copies that were examined for lists */
+    uint8_t n_operand_checks;   /* copies that were examined for a suspect operand */
+    uint8_t per_found;          /* the fields of per: and except: that a message has had (per_lint.h) */
+    uint8_t n_without_per;      /* copies that lacked one of the others */
+    uint8_t n_except_checks;    /* copies that were examined only for the fields of except: */
+    uint8_t n_times;            /* copies that DETECT_EARLY_TIME has seen */
+    bool saw_text_or_image : 1; /* a copy that was held back for a missing value was a text or an image */
+    bool told_format : 1;       /* a note has said that a payload was not JSON, or could not be decoded */
+    bool told_size : 1;         /* a note has said that a payload was too long */
+    uint16_t pending;           /* the changes above, and the detectors that still run. READ tests only this word */
 };
 
 #endif

@@ -18,7 +18,7 @@ bool other_formats_hide_fields(const struct sf_filter *filter, struct sf_message
                                const struct mosquitto_evt_acl_check *check);
 
 /* Whether a payload begins like a text, or like a camera's image: JPEG, PNG or WebP. Both are usual beside JSON. */
-bool other_formats_is_plain(struct sf_text payload);
+bool other_formats_is_text_or_image(struct sf_text payload);
 
 /* Whether a payload names the first path of the condition, as Influx line protocol names .temp in `air temp=26.5`. */
 bool other_formats_name_field(const struct sf_filter *filter, struct sf_text payload);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/prefix/fingerprint.h"
+#include "plugin/prefix/message_hash.h"
 
 #include "common/util/text_hash.h"
 #include "filter/base/hash.h"
@@ -17,7 +17,7 @@ static uint32_t add_ends(uint32_t hash, const uint8_t *data, size_t bytes) {
     return hash;
 }
 
-uint32_t fingerprint_sample(const char *topic, const void *payload, uint32_t payload_bytes) {
+uint32_t message_hash_sample(const char *topic, const void *payload, uint32_t payload_bytes) {
     return add_ends(add_ends(TEXT_HASH_START, (const uint8_t *)topic, strlen(topic)), payload, payload_bytes);
 }
 
@@ -38,8 +38,8 @@ static uint64_t add_properties(uint64_t hash, const mosquitto_property *property
     return hash;
 }
 
-uint64_t fingerprint_message(const struct mosquitto_evt_acl_check *check) {
+uint64_t message_hash(const struct mosquitto_evt_acl_check *check) {
     uint64_t hash = add_text(0, check->topic, strlen(check->topic));
     hash = add_text(add_properties(hash, check->properties), check->payload, check->payloadlen);
-    return hash >> 33 << 32 | fingerprint_sample(check->topic, check->payload, check->payloadlen);
+    return hash >> 33 << 32 | message_hash_sample(check->topic, check->payload, check->payloadlen);
 }
