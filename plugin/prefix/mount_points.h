@@ -10,18 +10,24 @@
 #define PLUGIN_MOUNT_POINTS_H
 
 #include "plugin/broker/broker.h"
+#include "plugin/broker/conf_files.h"
 
 #include <stdbool.h>
 
 /* Empty when zeroed. */
 struct mount_points {
     struct mount_point *list;
-    bool is_incomplete; /* a file could not be read, so any listener may have one */
+    bool is_incomplete;          /* a file could not be read, so any listener may have one */
+    struct conf_failure failure; /* that file; zeroed if only memory has run out */
+    bool has_warned;             /* of that file */
     bool was_read;
 };
 
 /* Call this at the start, and whenever the broker may have read its files again. Never logs. */
 void mount_points_read(struct mount_points *mount_points);
+
+/* A client has or wants a prefix. If a file could not be read, log that once. Do not call this during a delivery. */
+void mount_points_warn(struct mount_points *mount_points);
 
 void mount_points_deinit(struct mount_points *mount_points);
 

@@ -3,6 +3,7 @@
 and a copy that was meant to have one arrives filtered, under its real topic. Each case fails if the broker dies."""
 
 import os
+import pwd
 import resource
 import shutil
 import socket
@@ -180,19 +181,52 @@ def test_a_mount_point_that_looks_like_a_prefix():
         assert client.got() == []
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason='only root can start a broker that becomes another user')
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason='only root can start a broker that becomes another user')
+
+
+def restart_as_nobody(broker, monkeypatch, secret, mode):
+    """The file or folder `secret` belongs to root, and gets this mode."""
+    broker.stop()
+    broker.use(shutil.copy(PLUGIN, broker.folder))
+    for path in broker.folder, *broker.folder.rglob('*'):
+        shutil.chown(path, 'root' if path == secret else 'nobody')
+    secret.chmod(mode)
+    monkeypatch.setattr(brokers, 'USER_LINE', 'user nobody')
+    broker.start()
+
+
+@needs_root
+@pytest.mark.parametrize('name', ['mosquitto.conf', 'conf.d', 'conf.d/bridge.conf'])
+def test_an_unreadable_file_is_named_and_counted_if_saved_subscriptions_lose_their_prefix(monkeypatch, name):
+    with PrefixBroker() as broker:
+        secret = broker.folder / name
+        (broker.folder / 'conf.d').mkdir()
+        (broker.folder / 'conf.d/bridge.conf').touch()
+        broker.template += 'include_dir conf.d\n'
+        queue_one(broker)
+        restart_as_nobody(broker, monkeypatch, secret, 0o700)
+        assert broker.control('getStats')['problems'] == 1
+        shutil.chown(secret, group=pwd.getpwnam('nobody').pw_gid)
+        secret.chmod(0o750)
+        broker.reload_files()
+        assert broker.control('getStats')['problems'] == 1
+        assert broker.log().count(f"cannot read '{name}' to rule out a mount_point: Permission denied") == 1
+        broker.restart()
+        assert broker.control('getStats')['problems'] == 0
+        assert broker.client().got() == [('?.v>1/m/t', 2)]
+
+
+@needs_root
 @pytest.mark.parametrize('mode, code', [(0o644, 1), (0o600, REFUSED)])
 def test_a_file_that_only_root_can_read_may_have_one(monkeypatch, mode, code):
     with PrefixBroker() as broker:
-        broker.stop()
-        broker.use(shutil.copy(PLUGIN, broker.folder))
-        for path in broker.folder, *broker.folder.iterdir():
-            shutil.chown(path, 'root' if path.name == 'mosquitto.conf' else 'nobody')
-        (broker.folder / 'mosquitto.conf').chmod(mode)
-        monkeypatch.setattr(brokers, 'USER_LINE', 'user nobody')
-        broker.start()
-        client = broker.client()
+        restart_as_nobody(broker, monkeypatch, broker.folder / 'mosquitto.conf', mode)
+        client = broker.client('v?.v>1')
+        broker.settle()
+        assert 'cannot read' not in broker.log()
         assert client.codes('?.v>1/t', 'u?.v>1') == [code, 1]
+        assert ("cannot read 'mosquitto.conf'" in broker.log()) == (code == REFUSED)
+        assert broker.control('getStats')['problems'] == 0
         assert ('could not read all configuration files' in broker.log()) == (code == REFUSED)
         (broker.folder / 'mosquitto.conf').chmod(0o600)
         broker.reload_files()  # the broker cannot read it either

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/broker/conf_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+struct reader {
+    conf_visitor *visit;
+    void *user;
+    struct conf_failure *failure;
+    bool has_failed;
+};
+
+/* Of several failures, keep one that the broker would not have. */
+static void fail(struct reader *reader, const char *path, int error) {
+    struct conf_failure *failure = reader->failure;
+    if (!reader->has_failed || failure->stops_reload) {
+        log_text(failure->path, path);
+        failure->error = error;
+        failure->stops_reload = error == ENOENT || error == EACCES || error == EMFILE || error == ENFILE;
+    }
+    reader->has_failed = true;
+}
+
+/* Remove blanks and line ends at both ends, in place. */
+static char *trim(char *text) {
+    static const char blanks[] = " \t\r\n";
+    text += strspn(text, blanks);
+    for (size_t n = strlen(text); n > 0 && strchr(blanks, text[n - 1]) != NULL; n--) {
+        text[n - 1] = '\0';
+    }
+    return text;
+}
+
+/* NULL: errno says why. A pipe cannot be read twice, and opening it could block. */
+static FILE *open_regular(const char *path) {
+    struct stat status;
+    errno = 0;
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
+}
+
+static void read_folder(struct reader *reader, const char *path);
+
+/* The broker ignores include_dir in a file that is included itself. */
+static void read_file(struct reader *reader, const char *path, bool may_include) {
+    FILE *file = open_regular(path);
+    if (file == NULL) {
+        fail(reader, path, errno);
+        return;
+    }
+    char *line = NULL;
+    long port = CONF_ANY_PORT; /* that of the default listener can come later, or from another file */
+    for (size_t capacity = 0; getline(&line, &capacity, file) > 0;) {
+        char *name = trim(line);
+        char *blank = strchr(name, ' ');
+        if (blank == NULL) {
+            continue;
+        }
+        *blank = '\0';
+        const char *value = trim(blank + 1);
+        if (strcmp(name, "listener") == 0) {
+            port = strtol(value, NULL, 0);
+        } else if (strcmp(name, "port") == 0 || strcmp(name, "bind_address") == 0) {
+            port = CONF_ANY_PORT;
+        } else if (strcmp(name, "include_dir") == 0 && may_include) {
+            read_folder(reader, value);
+        }
+        reader->visit(reader->user, &(struct conf_line){name, value, port});
+    }
+    if (!feof(file)) {
+        fail(reader, path, errno);
+    }
+    free(line);
+    (void)fclose(file);
+}
+
+static bool is_configuration(const char *name) {
+    static const char ending[] = ".conf";
+    const size_t bytes = strlen(name);
+    return bytes > strlen(ending) && strcmp(name + bytes - strlen(ending), ending) == 0;
+}
+
+/* NULL: the folder has ended, or errno is set. */
+static const struct dirent *next_entry(DIR *folder) {
+    errno = 0;
+    return readdir(folder);
+}
+
+static void read_folder(struct reader *reader, const char *path) {
+    DIR *folder = opendir(path);
+    if (folder == NULL) {
+        fail(reader, path, errno);
+        return;
+    }
+    for (const struct dirent *entry; (entry = next_entry(folder)) != NULL;) {
+        if (is_configuration(entry->d_name)) {
+            char file[PATH_MAX];
+            if (snprintf(file, sizeof file, "%s/%s", path, entry->d_name) < PATH_MAX) {
+                read_file(reader, file, false);
+            } else {
+                fail(reader, file, ENAMETOOLONG);
+            }
+        }
+    }
+    if (errno != 0) {
+        fail(reader, path, errno);
+    }
+    (void)closedir(folder);
+}
+
+/* Read the files that the broker's command line names. false: it names none, or cannot be read to its end. */
+static bool read_named_files(struct reader *reader, FILE *command_line) {
+    char *word = NULL;
+    bool is_path = false, has_path = false;
+    for (size_t capacity = 0; getdelim(&word, &capacity, '\0', command_line) > 0;) {
+        if (is_path) {
+            read_file(reader, word, true);
+            has_path = true;
+        }
+        is_path = strcmp(word, "-c") == 0 || strcmp(word, "--config-file") == 0;
+    }
+    free(word);
+    return has_path && feof(command_line);
+}
+
+bool conf_files_read(conf_visitor *visit, void *user, struct conf_failure *failure) {
+    static const char path[] = "/proc/self/cmdline";
+    struct reader reader = {.visit = visit, .user = user, .failure = failure};
+    FILE *command_line = fopen(path, "re");
+    if (command_line == NULL) {
+        fail(&reader, path, errno);
+        return false;
+    }
+    if (!read_named_files(&reader, command_line)) {
+        fail(&reader, path, 0);
+    }
+    (void)fclose(command_line);
+    return !reader.has_failed;
+}

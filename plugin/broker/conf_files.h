@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * conf_files: reads the broker's own configuration, for facts that no function tells. These are the files that its
+ * command line names, and those in their include_dir.
+ */
+#ifndef PLUGIN_CONF_FILES_H
+#define PLUGIN_CONF_FILES_H
+
+#include "common/util/log_text.h"
+
+#include <stdbool.h>
+
+enum { CONF_ANY_PORT = -1 };
+
+struct conf_line {
+    const char *name, *value; /* without blanks at their ends */
+    long port;                /* of the listener that the line belongs to, or CONF_ANY_PORT if that is unknown */
+};
+
+/* A file or folder that could not be read. */
+struct conf_failure {
+    char path[LOG_TEXT_BYTES]; /* safe for the log */
+    int error;                 /* errno; 0: it is not a regular file, or the command line names none */
+    bool stops_reload;         /* a reload fails on it too, and on any others that could not be read */
+};
+
+typedef void conf_visitor(void *user, const struct conf_line *line);
+
+/* Visit each line that has a value. The files of a folder come in no fixed order. Never logs.
+ * false: some lines are missing, and *failure says why. The other files were still read. */
+bool conf_files_read(conf_visitor *visit, void *user, struct conf_failure *failure) __attribute__((warn_unused_result));
+
+#endif
