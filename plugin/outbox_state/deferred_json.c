@@ -230,6 +230,10 @@ static void add_due(const struct deferred_lines *lines, const struct pending *pe
     if (!pending->schedule->has_alarms && pending->ticket.is_event) {
         json_text_add_characters(lines->text, ",\"event\":true");
     }
+    /* The queue's prefixes are still a guess after this stop, so the next start must know of the crash too. */
+    if (!lines->is_journal && pending->had_crash && schedule_prefix(pending->schedule) != NULL) {
+        json_text_add_characters(lines->text, ",\"outdated\":true");
+    }
     if (!lines->is_journal && ended_is_marked(pending)) {
         json_text_add_characters(lines->text, ",\"ended\":true");
     }

@@ -6,6 +6,8 @@ import pytest
 from prefix_broker import PrefixBroker, named, value_of
 from process import STORES
 
+PARTIAL = '?becomes&partial&.v>30&.mode=0/t'
+
 
 def got_after_return(broker):
     client = broker.client()
@@ -173,3 +175,44 @@ def test_an_unsubscribed_secondary_subscription_stays_ended():
         broker.restart(crashes=True)
         broker.send('t', 3)
         assert broker.client().got() == [('?.v>2/t', 3)]
+
+
+def test_a_partial_alarm_keeps_its_prefix_in_a_restart_and_a_crash():
+    with PrefixBroker() as broker:
+        broker.client(PARTIAL).leave()
+        broker.publish([{'mode': 0}, {'v': 40}], 't')
+        broker.restart()
+        broker.crash()
+        assert got_after_return(broker) == [(PARTIAL, 40)]
+
+
+def test_a_restart_does_not_forget_the_crash_before_it():
+    with PrefixBroker() as broker:
+        broker.client(PARTIAL, '?becomes&.w>0/t').leave()
+        broker.publish([{'mode': 0}, {'v': 40}, {'w': 1}], 't')
+        broker.wait(2)
+        broker.crash()
+        broker.restart()
+        assert (PARTIAL, 40) in got_after_return(broker)
+
+
+@pytest.mark.parametrize('entry, value', [(PARTIAL, 2), ('?becomes&.v>30&.mode=0/t', 40)])
+def test_the_copy_of_an_ended_subscription_does_not_become_an_alarm_that_it_fails(entry, value):
+    with PrefixBroker() as broker:
+        client = broker.client('t')
+        broker.send('t', value)
+        client.unsubscribe('t')
+        client.subscribe(entry, 1)
+        client.leave()
+        broker.crash()
+        assert got_after_return(broker) == [('t', value)]
+
+
+def test_a_will_at_the_start_gets_its_prefix_beside_a_subscription_whose_qos_is_unknown():
+    with PrefixBroker('upgrade_outgoing_qos true\n', store='sqlite') as broker:
+        client = broker.client('t', qos=0)
+        client.subscribe('?.v>0/#', 1, 2)
+        client.leave()
+        broker.client(name='device', will=('t', b'{"v":1}', 0, 0))
+        broker.crash()
+        assert broker.client().got() == [('?.v>0/t', 1)]

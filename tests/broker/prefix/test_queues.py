@@ -9,6 +9,7 @@ import struct
 
 import mqtt
 import pytest
+from connection import NO_LOCAL
 from prefix_broker import PrefixBroker, named
 from process import STORES
 from stage import new_port
@@ -69,6 +70,15 @@ def test_a_will_that_is_upgraded_during_the_start_gets_its_prefix():
         broker.client(name='device', will=('t', b'{"v":1}', 0, 0))
         broker.restart()
         assert set(identified(broker.client().messages())) == {('?.v>0/t', 2)}
+
+
+def test_a_will_in_the_middle_of_a_delivery_does_not_end_no_local():
+    with PrefixBroker(COMMANDS) as broker:
+        client = broker.client('t', '?.v>0/t', qos=1 | NO_LOCAL)
+        broker.client(name='device', will=('t', b'{"v":1}', 1, 0))
+        broker.worker('kicker', 't').command('kick-at 1 device 1')
+        client.ping(mqtt.publication('t', b'{"v":2}'))
+        assert client.got() == [('?.v>0/t', 1), ('t', 1)]
 
 
 def test_expired_copies_shift_no_prefix():
@@ -169,6 +179,17 @@ def test_acknowledged_out_of_order_it_is_a_guess_that_passes_its_filter():
         client.acknowledge(client.unacknowledged()[1])
         client.leave()
         assert broker.client().got() in ([('s/1', 2)], [('?.v>1/s/1', 2)])
+        assert broker.counter('guessed') == 1
+
+
+def test_a_choice_between_two_qos_of_one_prefix_is_a_guess():
+    with PrefixBroker() as broker:
+        client = broker.client('?.v>1/s/+', qos=2)
+        client.subscribe('?.v>1/s/#', 1)
+        broker.send('s/1', 2, qos=2)
+        client.acknowledge(client.unacknowledged()[1])
+        client.leave()
+        assert broker.client().got() == [('?.v>1/s/1', 2)]
         assert broker.counter('guessed') == 1
 
 
