@@ -24,6 +24,7 @@ struct option {
     enum option_kind kind;
     enum value_outcome (*read)(const struct option *option, const char *text, void *member);
     size_t offset; /* of the member in struct settings */
+    size_t bytes;  /* of that member */
     size_t least;  /* of a number, like `most` */
     size_t most;
     const char *words[2]; /* of an option with two words: those that make its member false and true */
@@ -34,6 +35,9 @@ extern const size_t settings_n_options;
 
 /* The option of this name, or NULL. */
 const struct option *settings_find(const char *name);
+
+/* Read "bypass" or "deliver", in any letter case. false: `text` is something else. */
+bool settings_read_enabled_word(const char *text, enum filtering *enabled_out) __attribute__((warn_unused_result));
 
 /* Read the value of an option. Blanks and tabs around it do not matter. */
 enum value_outcome settings_read_value(struct settings *settings, const struct option *option, const char *text)

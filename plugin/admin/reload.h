@@ -9,6 +9,7 @@
 #include "common/config/settings.h"
 #include "plugin/access/permissions.h"
 #include "plugin/admin/idle_entries.h"
+#include "plugin/report/switched_off.h"
 #include "plugin/subscribe/defaults.h"
 
 #include <stdbool.h>
@@ -19,6 +20,8 @@ struct reload {
     struct live_settings configured; /* from mosquitto.conf */
     struct permissions *permissions;
     struct defaults *defaults;
+    struct delivery *delivery;
+    struct switched_off *switched_off;
     uint64_t text_hash; /* of the file whose content is in force; 0: not known */
     bool is_rejected;   /* the last SIGHUP has found a mistake */
     bool is_for_some;   /* the plugin is loaded for some listeners, not for all clients */
@@ -34,7 +37,7 @@ struct in_force {
 
 struct in_force reload_count(const struct reload *reload);
 
-/* Log these numbers and their file, or that there is no file. */
+/* Log these numbers and their file, or that there is no file. Warn if filters are bypassed. */
 void reload_log_in_force(const struct reload *reload);
 
 /* The plugin is loaded: read the file, if there is one. false: `error` says why. */

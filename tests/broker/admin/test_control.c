@@ -430,7 +430,7 @@ static void test_answers_are_in_order_with_their_correlation_data(void) {
         {"getStats", "1", NULL},
         {"resetStats", "\u00e4\n\"", NULL},
         {"nonsense", "3", "Unknown command"},
-        {"setEnabled", "", "enabled is true or false, or \"deliver\""},
+        {"setEnabled", "", "enabled is true or false, or \"bypass\" or \"deliver\""},
         {"listFilters", NULL, NULL},
     };
     json_t *responses = json_object_get(answer, "responses");

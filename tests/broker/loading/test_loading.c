@@ -91,7 +91,7 @@ static void test_bad_options_stop_the_start(void) {
         {"plugin_opt_enable true\n", "unknown option plugin_opt_enable; the options are enabled,"},
         {"plugin_opt_Enabled true\n", "unknown option plugin_opt_Enabled"},
         {"plugin_opt_enabled yes\n",
-         "option plugin_opt_enabled is 'yes', but takes true, false or deliver"},
+         "option plugin_opt_enabled is 'yes', but takes true, false, bypass or deliver"},
         {"plugin_opt_enabled true true\n", "plugin_opt_enabled is 'true true'"},
         {"plugin_opt_dialects kv;sql\n", "plugin_opt_dialects is 'kv;sql', but takes"},
         {"plugin_opt_dialects kv,\n", "plugin_opt_dialects is 'kv,', but takes"},
@@ -106,7 +106,7 @@ static void test_bad_options_stop_the_start(void) {
         {"plugin_opt_max_filters_per_client 99999999999999999999\n",
          "plugin_opt_max_filters_per_client is"},
         {"plugin_opt_strict_integers maybe\n", "plugin_opt_strict_integers is 'maybe'"},
-        {"plugin_opt_enabled true\nplugin_opt_enabled true\n",
+        {"plugin_opt_enabled true\nplugin_opt_enabled bypass\n",
          "option plugin_opt_enabled is given twice"},
         {"plugin_opt_x\\y 1\n", "unknown option plugin_opt_x\\y"},
     };

@@ -175,7 +175,7 @@ static void test_settings_take_all_options_at_once(void) {
 
 /* ---- bad values ---- */
 
-static const char takes_enabled[] = "true, false or deliver";
+static const char takes_enabled[] = "true, false, bypass or deliver";
 static const char takes_bool[] = "true or false";
 static const char takes_dialects[] = "a list of kv, sql and tag, separated by commas";
 static const char takes_bytes[] = "a number from 1 to 65535";
@@ -267,25 +267,37 @@ static void test_settings_refuse_unknown_options(void) {
     }
 }
 
-static void test_settings_refuse_options_given_twice(void) {
-    static const char *const names[] = {"enabled",         "dialects",
-                                        "retained",        "tag_key",
-                                        "strict_integers", "max_expression_bytes",
-                                        "state_file",      "max_filters_per_client",
-                                        "config_file",     "control",
-                                        "sys_interval"};
-    static const char *const values[] = {"1", "kv", "filter", "t", "1", "1",
-                                         "a", "1",  "a",      "1", "1"};
-    for (size_t i = 0; i < N_ROWS(names); i++) {
-        const char *const pairs[] = {names[i], values[i], "control", "false", names[i], values[i]};
-        bool is_control = strcmp(names[i], "control") == 0;
+static void test_settings_may_be_repeated_only_with_the_same_value(void) {
+    static const struct {
+        const char *name, *first, *same, *other;
+    } rows[] = {
+        {"enabled", "1", "TRUE", "bypass"},
+        {"enabled", "bypass", "Bypass\r", "deliver"},
+        {"dialects", "kv,sql", "sql, kv", "kv"},
+        {"delivery_options", "stateless", "stateless", "all"},
+        {"per_topic", "true", "true", "device"},
+        {"strict_integers", "false", "0", "true"},
+        {"max_topics", "1", "1", "16777217"},
+        {"tag_key", "t", " t ", "T"},
+        {"state_file", "none", "None", "a"},
+        {"config_file", "a", "a", "ab"},
+        {"cluster", "a", "a", "b"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const char *name = rows[i].name;
+        const char *const pairs[] = {name, rows[i].first, "control", "true",
+                                     name, rows[i].same,  name,      rows[i].other};
         struct settings settings;
-        char error[SETTINGS_ERROR_BYTES];
-        CHECK(!read_pairs(pairs, is_control ? 2 : 3, &settings, error), "%s", names[i]);
-        char expected[SETTINGS_ERROR_BYTES];
-        snprintf(expected, sizeof expected, "option plugin_opt_%s is given twice", names[i]);
+        char error[SETTINGS_ERROR_BYTES], expected[SETTINGS_ERROR_BYTES];
+        CHECK(read_pairs(pairs, 3, &settings, error), "%s: %s", name, error);
+        settings_deinit(&settings);
+        CHECK(!read_pairs(pairs, 4, &settings, error), "%s", name);
+        snprintf(
+            expected, sizeof expected,
+            "option plugin_opt_%s is given twice, with different values; remove one of the lines",
+            name);
         CHECK(strcmp(error, expected) == 0, "%s", error);
-        CHECK(settings.tag_key == NULL, "%s", names[i]);
+        CHECK(settings.tag_key == NULL, "%s", name);
     }
 }
 
@@ -315,7 +327,8 @@ static void test_settings_messages_are_bounded(void) {
               i);
         CHECK(strnlen(error, sizeof error) < sizeof error, "%zu", i);
         CHECK(strchr(error, '\n') == NULL && strstr(error, "<U+000A>xxx") != NULL, "%s", error);
-        CHECK(strstr(error, unknown ? "sys_interval" : "but takes true, false or deliver") != NULL,
+        CHECK(strstr(error,
+                     unknown ? "sys_interval" : "but takes true, false, bypass or deliver") != NULL,
               "%s", error);
     }
 }
@@ -379,7 +392,7 @@ static void test_documentation_has_all_options(void) {
     }
 }
 
-/* Each option has a row in docs/settings.md, with its default and whether SIGHUP changes it. */
+/* Each option has a row in docs/settings.md, with its default and whether config_file takes it. */
 static void test_the_page_of_settings_has_all_options(void) {
     static char page[1 << 16];
     read_source(TEST_SOURCE_DIR "/docs/settings.md", page, sizeof page);
@@ -397,7 +410,7 @@ static void test_the_page_of_settings_has_all_options(void) {
             check_default("docs/settings.md", option->name, value + 1, "`");
         }
         CHECK(strcmp(sighup, option->kind == OPTION_FIXED ? "no" : "yes") == 0,
-              "%s has \"%s\" under SIGHUP", option->name, sighup);
+              "%s has \"%s\" under config_file", option->name, sighup);
     }
 }
 
@@ -407,7 +420,8 @@ static void test_settings_take_a_missing_value_as_empty(void) {
     struct settings settings;
     char error[SETTINGS_ERROR_BYTES];
     CHECK(!settings_read(&settings, &option, 1, error), "no value");
-    CHECK(strcmp(error, "option plugin_opt_enabled is '', but takes true, false or deliver") == 0,
+    CHECK(strcmp(error,
+                 "option plugin_opt_enabled is '', but takes true, false, bypass or deliver") == 0,
           "%s", error);
 }
 
@@ -418,7 +432,7 @@ int main(int argc, char **argv) {
         TEST(test_settings_take_all_options_at_once),
         TEST(test_settings_refuse_bad_values),
         TEST(test_settings_refuse_unknown_options),
-        TEST(test_settings_refuse_options_given_twice),
+        TEST(test_settings_may_be_repeated_only_with_the_same_value),
         TEST(test_settings_are_empty_after_a_failure),
         TEST(test_settings_messages_are_bounded),
         TEST(test_settings_take_a_missing_value_as_empty),

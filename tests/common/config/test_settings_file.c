@@ -129,7 +129,7 @@ static void test_bad_files(void) {
          ", line 2: string or '}' expected near '/'; a comment is written \"comment\""},
         {"[]", ": it is not a JSON object"},
         {"{\"enabled\": \"true\"}",
-         ": \"enabled\" takes true or false, not quoted, or \"deliver\""},
+         ": \"enabled\" takes true or false, not quoted, or \"bypass\" or \"deliver\""},
         {"\xFF\xFE{", ": it is UTF-16; save it as UTF-8"},
         {"{\"enabled\": false, \"retained\": \"all\"}",
          ": \"retained\" takes deliver or filter, as a JSON string"},
@@ -180,8 +180,10 @@ static bool file_has(const char *expected) {
 }
 
 static void test_write_enabled_changes_nothing_else(void) {
-    static const char *const values[] = {
-        [FILTERING_OFF] = "false", [FILTERING_ON] = "true", [FILTERING_DELIVER] = "\"deliver\""};
+    static const char *const values[] = {[FILTERING_OFF] = "false",
+                                         [FILTERING_ON] = "true",
+                                         [FILTERING_DELIVER] = "\"deliver\"",
+                                         [FILTERING_BYPASS] = "\"bypass\""};
     static const struct {
         const char *before, *start, *end; /* of the result, around the value */
     } rows[] = {
@@ -200,7 +202,7 @@ static void test_write_enabled_changes_nothing_else(void) {
     REQUIRE(chmod(path, 0640) == 0, "chmod");
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         put(rows[i].before);
-        for (enum filtering enabled = FILTERING_OFF; enabled <= FILTERING_DELIVER; enabled++) {
+        for (enum filtering enabled = FILTERING_OFF; enabled <= FILTERING_BYPASS; enabled++) {
             char expected[200];
             struct live_settings live = settings.live;
             snprintf(expected, sizeof expected, "%s%s%s", rows[i].start, values[enabled],

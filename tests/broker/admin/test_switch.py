@@ -1,0 +1,331 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The setting `enabled`: what bypass lets through, and whom deliver names."""
+
+import json
+import random
+import signal
+from collections import Counter
+
+import mqtt
+import pytest
+from connection import NO_LOCAL
+from process import STORES
+from work_queue import COMMANDS, CONTROL, WorkQueue, seeds
+
+LOW, HIGH = {'a': 1}, {'a': 9}
+BOTH = [LOW, HIGH]
+
+
+class Site(WorkQueue):
+    def __init__(self, lines='', store='mosquitto.db', **config):
+        self.config = config
+        super().__init__(CONTROL + 'plugin_opt_retained filter\n' + lines, rules=[], store=store)
+
+    def set_rules(self, _):
+        self.write('rules.json', json.dumps(self.config))
+
+    def switch(self, value):
+        self.config['enabled'] = value
+        self.reload([])
+
+    def send(self, payloads=BOTH, topic='t', **options):
+        self.publish(payloads, topic, **options)
+
+    def clients(self, *texts, **options):
+        return [self.worker(f'c{len(self.workers)}', text, **options) for text in texts]
+
+
+def got(*clients):
+    return [[json.loads(message.payload) for message in client.messages()] for client in clients]
+
+
+def copies(client):
+    return sorted((message.topic, json.loads(message.payload)['a']) for message in client.messages())
+
+
+def test_bypass_acts_at_once_in_both_directions():
+    texts = ['t?.a>5', 't?.a=9', 't?sql:.a IN (8, 9)', '%23?.a>5', '?.a>5/t']
+    payloads = [LOW, {}, 'text', {'a': None}, {'a': 'word'}, [LOW], HIGH] * 3
+    with Site() as site:
+        site.clients('t?every:1h&.a>5', 't?get:.a&.a=9')  # their guards must not hold anything back for the others
+        clients = site.clients(*texts * 3)
+        for value in True, 'bypass', True, 'Bypass', True:
+            site.switch(value)
+            clients += site.clients(*texts)
+            site.send(payloads)
+            assert got(*clients) == [[HIGH] * 3 if value is True else payloads] * len(clients), value
+
+
+def test_long_payloads_and_old_messages_arrive():
+    with Site(enabled='bypass') as site:
+        clients = site.clients('t?.a>5', 't?sql:AGE(.time) < 60')
+        payloads = [{'b': 'x' * 70000, 'a': 9}, {'time': '2001-01-01T00:00:00Z'}]
+        site.send(payloads)
+        assert got(*clients) == [payloads] * 2
+
+
+def test_rules_and_the_acl_still_deny(tmp_path):
+    (tmp_path / 'acl').write_text('user ann\ntopic #\nuser bob\ntopic read t\n')
+    rules = [{'name': 'r', 'topic': 't', 'read': '.a < 5', 'write': '.a > 0'}]
+    with Site(f'acl_file {tmp_path}/acl\n', enabled='bypass', rules=rules) as site:
+        site.send([HIGH], retain=True)
+        clients = site.clients('%23?.a>5', '%23?.a>5', '?.a>5/#', user='bob')
+        site.send([{'a': 0}, LOW, HIGH])
+        site.send(topic='hidden')
+        assert got(*clients) == [[LOW]] * 3
+
+
+def test_alarms_throttles_and_get_keep_their_conditions():
+    texts = ['t?becomes&.a>5', '?becomes&.a>5/t', 't?every:1h&.a>5', 't?changed&.a>5', 't?silent:1h', 't?get:.a&.a>5']
+    with Site() as site:
+        clients = site.clients(*texts)
+        site.switch('bypass')
+        clients += site.clients(*texts)
+        site.send([LOW, LOW, HIGH])
+        site.control('setEnabled', enabled=True)  # any SIGHUP lets `changed` repeat a value
+        site.send([HIGH])
+        assert got(*clients) == ([[HIGH]] * 4 + [[], [9, 9]]) * 2
+
+
+def test_a_watchdog_fires():
+    with Site(enabled='bypass') as site:
+        pager = site.worker('pager', 't?silent:1m')
+        site.send([LOW])
+        site.wait(61)
+        assert [b'silent' in message.properties for message in pager.messages()] == [True]
+
+
+def test_each_job_runs_once():
+    with Site() as site:
+        large, small = site.clients('$share/w/t?.a>5'), site.clients('$share/w/t?.a<5')
+        site.clients('t?.a>5')
+        for value in 'bypass', True:
+            site.switch(value)
+            large += site.clients('$share/w/t?.a>5')
+            small += site.clients('$share/w/t?.a<5')
+            site.send(BOTH * 4)
+            assert (sum(got(*large), []), sum(got(*small), [])) == ([HIGH] * 4, [LOW] * 4)
+
+
+def test_default_filters_are_given_and_bypassed():
+    entries = [
+        {'name': 'pager', 'for': "$clientid = 'pager'", 'topic': 't', 'filter': 'becomes&.a>5'},
+        {'name': 'all', 'topic': 't', 'filter': '.a>5'},
+    ]
+    with Site(subscriptions=entries) as site:
+        old = site.worker('old', 't')
+        site.switch('bypass')
+        clients = old, site.worker('new', 't'), site.worker('pager', 't')
+        site.send()
+        assert got(*clients) == [BOTH, BOTH, [HIGH]]
+        site.switch(True)
+        site.send()
+        assert got(*clients) == [[HIGH]] * 3
+        assert 'without its filter' not in site.log()
+
+
+def test_each_callback_gets_one_copy_and_none_of_its_own():
+    texts = ['?.a>5/t', '?.a<5/t', 't']
+    with Site(enabled='bypass') as site:
+        client = site.worker('c', *texts, qos=1 | NO_LOCAL)
+        site.send()
+        client.ping(mqtt.publication('t', b'{"a":5}'))
+        assert copies(client) == sorted((text, a) for text in texts for a in (1, 9))
+
+
+def test_indexed_topics_stay_filtered_until_their_entry_is_removed():
+    with Site(indexed=['t']) as site:
+        clients = site.clients(*['t?.a=9'] * 5)
+        wide = site.clients(*['%2B?.a=9'] * 3)
+        assert site.control('getStats')['index']['subscriptions'] == 5
+        site.switch('bypass')
+        clients += site.clients('t?.a=9', '?.a=9/t')
+        site.send()
+        assert got(*clients, *wide) == [[HIGH]] * 7 + [BOTH] * 3
+        del site.config['indexed']
+        site.switch('bypass')
+        site.send()
+        assert got(*clients) == [BOTH] * 7
+
+
+@pytest.mark.parametrize('value', ['bypass', 'deliver'])
+def test_a_cluster_node_stays_filtered(value):
+    with Site('plugin_opt_cluster a\n', enabled=value) as site:
+        clients = site.worker('node.b', 't?.a>5', user='node.b'), site.worker('c', 't?.a>5')
+        site.send()
+        assert got(*clients) == [[HIGH], BOTH]
+        assert 'client node.b subscribes' not in site.log()
+
+
+def test_unwanted_messages_do_not_fill_the_queue_of_an_offline_client():
+    with Site('max_queued_messages 30\n', enabled='bypass') as site:
+        site.worker('c', 't?.a>5').leave()
+        for payloads in [[LOW] * 10] * 6 + [[HIGH]]:
+            site.send(payloads)
+        client = site.worker('c')
+        site.send([LOW])
+        assert got(client) == [[HIGH, LOW]]
+
+
+def test_only_a_new_subscription_gets_retained_messages():
+    with Site() as site:
+        site.send([LOW], retain=True)
+        clients = site.clients('t?.a>5')
+        site.switch('bypass')
+        clients += site.clients('t?.a>5', '?.a>5/t', 't?becomes&.a>5')
+        assert got(*clients) == [[], [LOW], [LOW], []]
+
+
+def test_bypass_holds_while_another_plugin_destroys_markers():
+    with Site(COMMANDS, enabled='bypass') as site:
+        clients = site.clients('t?.a>5', 't?.a>6')
+        moved = site.worker('moved', 't?.a>7')
+        site.wait(1)
+        site.command('remove moved t')
+        site.command('add moved 0 1 t')
+        site.send()
+        assert got(*clients, moved) == [BOTH] * 3
+
+
+@pytest.mark.parametrize('store', STORES)
+@pytest.mark.parametrize('crashes', [False, True])
+def test_filters_and_the_switch_survive_a_restart(store, crashes):
+    texts = {'c': 't?.a>5', 'p': '?.a>5/t', 'w': '$share/w/t?.a>5'}
+    with Site(store=store) as site:
+        site.control('setEnabled', enabled='bypass')
+        for name, text in texts.items():
+            site.worker(name, text)
+        site.save()
+        site.restart(crashes)
+        clients = [site.worker(name) for name in texts]
+        site.send()
+        assert got(*clients) == [BOTH, BOTH, [HIGH]]
+        site.control('setEnabled', enabled=True)
+        site.send()
+        assert got(*clients) == [[HIGH]] * 3
+        assert site.control('getStats')['problems'] == 0
+
+
+@pytest.mark.parametrize('interruption', ['none', 'restart', 'crash'])
+def test_unacknowledged_matches_reach_their_callbacks(interruption):
+    with Site(enabled='bypass') as site:
+        client = site.worker('c', '?.a>5/t', '?.a<5/t')
+        site.send([LOW, {'a': 5}, HIGH])
+        client.drop()
+        site.switch(True)
+        site.save()
+        if interruption != 'none':
+            site.restart(crashes=interruption == 'crash')
+        arrived = Counter(copies(site.worker('c')))
+        assert (arrived['?.a>5/t', 9], arrived['?.a<5/t', 1]) == (1, 1), arrived
+
+
+def test_subscribing_works_as_usual():
+    with WorkQueue('plugin_opt_enabled bypass\n' * 2) as site:
+        client = site.worker('c', 't?.a>5')
+        with pytest.raises(ConnectionError, match='is refused'):
+            client.subscribe('u?sql:a >')
+        site.publish([LOW], 't')
+        assert client.unsubscribe('t?.a>5') == 0
+        site.publish([HIGH], 't')
+        assert got(client) == [[LOW]]
+
+
+def test_the_operator_sees_what_is_bypassed():
+    with Site(enabled='bypass') as site:
+        site.worker('c', 't?.a>5')
+        site.worker('w', '$share/w/t?.a>5')
+        site.worker('away', 't?.a>5').leave()
+        site.send([LOW])
+        stats = site.control('getStats')
+        assert [stats[key] for key in ('enabled', 'deliver', 'bypass', 'problems')] == [False, False, True, 0]
+        assert (stats['messages']['passed'], stats['messages']['dropped']) == (1, 2)
+        assert [row['clientid'] for row in site.control('listFilters')['filters'] if row.get('bypassed')] == ['c']
+        for name, result, bypassed in ('c', 'delivered', True), ('w', 'held back', None), ('away', 'held back', None):
+            answer = site.control('testDelivery', clientid=name, topic='t', payload=json.dumps(LOW))
+            (tried,) = answer['subscriptions']
+            assert (answer['result'], tried['match'], tried.get('bypassed')) == (result, False, bypassed)
+        assert got(site.worker('monitor', '$SYS/broker/subscription-filter/enabled')) == [[0]]
+
+        site.signal(signal.SIGHUP)
+        site.control('setEnabled', enabled='bypass')
+        site.switch(True)
+        assert site.log().count('Warning: subscription-filter: "enabled" is bypass') == 3
+        assert 'bypassed' not in str(site.control('listFilters'))
+
+
+def test_bypassed_messages_cause_no_note():
+    with Site('plugin_opt_notes messages\n', enabled='bypass') as site:
+        site.worker('c', 't?.a>5')
+        for _ in range(5):
+            site.send(BOTH * 10)
+            site.wait(600)
+        assert site.control('listNotes')['noted'] == []
+
+
+@pytest.mark.parametrize('value, named', [('deliver', 'pager worker callback default both'), (False, 'default')])
+def test_the_log_names_who_subscribes_without_its_filter(value, named):
+    texts = {
+        'pager': 't?becomes&.a>5',
+        'worker': '$share/w/t?.a>5',
+        'callback': '?.a>5/t',
+        'default': 'd',
+        'both': 'd?.a>5',
+        'unfiltered': 't',
+    }
+    with Site(subscriptions=[{'name': 'd', 'topic': 'd', 'filter': 'silent:1h'}]) as site:
+        for n, back in enumerate([True, 'bypass'], 1):
+            site.switch(value)
+            for name, text in texts.items():
+                site.worker(name, text, text)
+            site.switch(back)
+            lines = [line for line in site.log().splitlines() if 'without its filter, because' in line]
+            assert [line.split()[2] for line in lines] == named.split() * n
+            assert site.log().count(f'while filters were off: {2 * len(named.split())}.') == n
+
+
+def test_the_log_names_only_a_thousand_clients():
+    with Site(enabled='deliver') as site:
+        site.add_offline(1003, 't?.a>5', expiry_s=0)
+        site.control('setEnabled', enabled=True)
+        assert site.log().count('without its filter, because') == 1000
+        assert site.log().count('Further clients are not named') == 1
+        assert 'while filters were off: 1003.' in site.log()
+
+
+@pytest.mark.parametrize('seed', seeds(2))
+def test_only_connected_clients_with_plain_conditions_differ_from_a_broker_that_is_never_switched(seed):
+    plain = ['t?.a>5', 't?.a=3', 't?sql:.a IN (1, 2)', 't?.a>2&.b=1', '%2B?.a>5', '?.a>5/t', 't']
+    others = ['t?becomes&.a>5', 't?changed:.a&.a>5', 't?get:.a&.a>5', 't?every:1h&.a>5', '$share/{}/t?.a>5', 'i?.a=3']
+    texts = {f'c{i}': text.format(i) for i, text in enumerate((plain + others) * 2)}
+    draw = random.Random(seed)
+    with Site(indexed=['i']) as site, Site(indexed=['i']) as twin:
+        subscribed, online, is_off = set(), {}, False
+        for step in range(300):
+            name, action = draw.choice(list(texts)), draw.random()
+            if action < 0.1:
+                is_off = not is_off
+                site.switch('bypass' if is_off else True)
+                twin.switch(True)
+            elif action < 0.105:
+                site.restart()
+                twin.restart()
+                online.clear()
+            elif action < 0.18:
+                for client in online.pop(name, []):
+                    client.leave()
+            elif action < 0.5:
+                again = [texts[name]] if name not in subscribed or draw.random() < 0.3 else []
+                subscribed.add(name)
+                online[name] = site.worker(name, *again), twin.worker(name, *again)
+                arrived, expected = got(*online[name])
+                assert arrived == expected, (step, texts[name])
+            else:
+                topic = draw.choice('ttti')
+                payloads = [{draw.choice('aaaax'): draw.randrange(10), 'b': draw.randrange(2), 'n': step}]
+                site.send(payloads, topic)
+                twin.send(payloads, topic)
+                for name, pair in online.items():
+                    arrived, expected = got(*pair)
+                    is_bypassed = is_off and texts[name] in plain and (topic == 't' or texts[name][0] == '%')
+                    assert arrived == (payloads if is_bypassed else expected), (step, texts[name])
