@@ -7,6 +7,7 @@ The first line names the system's Python, because the python3 in the PATH may no
 """
 
 import os
+import re
 import sys
 
 try:
@@ -47,7 +48,18 @@ class MesonPlugin:
             for output in self.tap, sys.stderr:
                 print(f'# seed {items[0].module.SEED}', file=output)
 
+    def pytest_runtest_call(self, item):
+        if item.get_closest_marker('history'):  # see sort_failures.py
+            print(f'# history {item.callspec.params["seed"]} "{item.name}"', file=self.tap)
+
+    def write_fault(self, crash):
+        """In one line, and without the addresses of objects, which differ from run to run."""
+        words = re.sub(r' at 0x[0-9a-f]+', '', crash.message).split()
+        print(f'# FAILED {os.path.basename(crash.path)}:{crash.lineno}:', *words, file=self.tap)
+
     def pytest_runtest_logreport(self, report):
+        if report.failed and 'history' in report.keywords and hasattr(report.longrepr, 'reprcrash'):
+            self.write_fault(report.longrepr.reprcrash)
         self.reports.append(report)
         if report.when == 'teardown':
             self.write_result(report.head_line, self.reports)

@@ -154,6 +154,7 @@ WEIGHTS = {
 }
 
 
+@pytest.mark.history
 @pytest.mark.parametrize('seed', seeds(10))
 def test_a_lone_member_gets_what_an_unshared_subscription_gets(seed):
     random = Random(seed)

@@ -239,6 +239,7 @@ class History:
         self.judge()
 
 
+@pytest.mark.history
 @pytest.mark.parametrize('seed', SEEDS)
 def test_history(seed):
     with WorkQueue(SKIP + CONTROL + COMMANDS, rules=[], store=list(STORES)[seed % 2]) as queue:

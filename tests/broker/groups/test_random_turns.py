@@ -112,6 +112,7 @@ class History:
         self.queue.signal(signal.SIGHUP)
 
 
+@pytest.mark.history
 @pytest.mark.parametrize('n_failures', [0, 6])
 @pytest.mark.parametrize('seed', seeds(5))
 def test_each_job_arrives_once(monkeypatch, seed, n_failures):

@@ -382,6 +382,7 @@ def compare_rows(ordinary, indexed, place):
         assert found[name, topic] == row and 0 <= surplus <= indexed.late_wills[name], (place, name, topic, surplus)
 
 
+@pytest.mark.history
 @pytest.mark.parametrize('seed', seeds(1))
 @pytest.mark.parametrize('mix', MIXES)
 def test_the_index_changes_nothing(mix, seed):

@@ -99,6 +99,7 @@ def release_together(fleet, payloads):
     sender.socket.close()
 
 
+@pytest.mark.history
 @pytest.mark.parametrize('seed', seeds(2))
 def test_wills_inside_deliveries_and_deliveries_that_break_off(seed):
     """Each subscription gets exactly its matches. After an error it may get fewer, but no other and none twice."""

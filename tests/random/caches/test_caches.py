@@ -140,6 +140,7 @@ def describe(surplus, missing):
     return f'surplus {surplus!r:.500}, missing {missing!r:.500}'
 
 
+@pytest.mark.history
 @pytest.mark.parametrize('seed', range(SEED, SEED + N_HISTORIES))
 def test_caches_change_no_delivery(seed):
     n_copies = 0

@@ -37,7 +37,7 @@ static const char *config_file(void) {
 
 static const char *plugin_lines(void) {
     const struct configuration *c = &run.configuration;
-    const char *other = getenv("EXTREMES_PLUGIN");
+    const char *other = getenv("TEST_PLUGIN");
     return text_of("global_plugin %s\n%s" CONTROL "plugin_opt_config_file @DIR@/config.json\n"
                    "plugin_opt_retained %s\nplugin_opt_publisher %s\n"
                    "plugin_opt_max_expression_bytes %zu\nplugin_opt_max_payload_bytes %zu\n",

@@ -50,6 +50,7 @@ static void begin_run(uint64_t seed) {
 static void test_run(void) {
     const struct configuration *c = &run.configuration;
     const char *name = CU_get_current_test()->pName;
+    test_note("history %" PRIu64 " %s", test_seed(), name); /* see support/sort_failures.py */
     begin_run(strtoull(strchr(name, '_') + 1, NULL, 10));
     run.has_prefixes = strstr(name, "prefix") == name;
     draw_run();

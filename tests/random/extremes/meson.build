@@ -5,7 +5,7 @@
 #   TEST_SEED=7 build/tests/random/extremes/extremes         the runs with the seeds 7, 8, …
 #   TEST_SEED=7 build/tests/random/extremes/extremes seed_9. only one of them
 #   build/tests/random/extremes/extremes prefix_             only those with the spelling ?filter/topic
-#   EXTREMES_PLUGIN=other.so …                        another build of the plugin
+#   TEST_PLUGIN=other.so …                            another build of the plugin
 #   EXTREMES_LOG=1 …                                  the logs of a run that fails have every packet
 
 test('extremes',

@@ -196,6 +196,9 @@ def main() -> int:
         for title, faults in judge(arguments.plugin, seed):
             n_runs += 1
             n_failed += bool(faults)
+            print(f'# history {seed} --rounds 1')  # see support/sort_failures.py
+            if faults:
+                print(f'# FAILED {title}:', *faults)
             print(f'{"not ok" if faults else "ok"} {n_runs} - {title}', *faults, sep='\n# ', flush=True)
     print(f'1..{n_runs}')
     return int(n_failed > 0)

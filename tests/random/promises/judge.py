@@ -103,6 +103,15 @@ def describe(record: Record, breach: Breach) -> Iterator[str]:
             yield f'  {">" if i == middle or is_about_it else " "}{time / 1000:9.3f} s  {text}'
 
 
+def print_for_sorting(name: str, seed: int, breaches: list[Breach]) -> None:
+    """See support/sort_failures.py."""
+    print(f'# history {seed} {name} --rounds 1')
+    for _, what, stream, offer in breaches:
+        if stream and offer:
+            what += f': message {offer.number} for {stream.subscription.name}, {stream.job.text()}'
+        print('# FAILED', what)
+
+
 def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, int, History]]:
     """With their names and seeds. In four seeds, each mix meets each store with and without upgrade_outgoing_qos."""
 
@@ -196,7 +205,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument(
         '--without', nargs='+', default=[], metavar='TEXT', help='no filters that contain this, for older modules'
     )
-    arguments = parser.parse_args()
+    arguments = parser.parse_intermixed_args()
     known = [*EXCUSES, *AFTER_FAULTS, *FIXED_NAMES, *MIXES, *plant.MIXES]
     if not set(arguments.names) <= set(known):
         parser.error('the kinds of history are ' + ', '.join(known))
@@ -226,6 +235,7 @@ def main() -> int:
         if used:
             print('# excused:', ', '.join(f'{n} {excuse}' for excuse, n in sorted(used.items())))
         if name in MIXES or name in plant.MIXES:
+            print_for_sorting(name, seed, breaches)
             uses.append(used)
             seeds.add(seed)
             marks += count_needed_marks(record)
@@ -247,7 +257,8 @@ def main() -> int:
             break
     print(f'# {published} messages published, {delivered} copies delivered, {failed} of {played} histories failed')
     if arguments.indexed:
-        print(f'# the index has found {index_matches} matches, which must not be 0')
+        played += 1
+        print(f'{"ok" if index_matches else "not ok"} {played} - the index has found {index_matches} matches')
         failed += index_matches == 0
     is_modest = not seeds or keeps_caps(uses, seeds, arguments.prefixes)
     print(f'{"ok" if is_modest else "not ok"} {played + 1} - excuses stay within their caps')

@@ -9,6 +9,7 @@ import json
 import os
 import random
 import signal
+from collections import Counter
 from typing import NamedTuple
 
 import pytest
@@ -20,6 +21,7 @@ from process import Broker
 IS_LONG = 'TEST_LONG' in os.environ
 SEED = int(os.environ.get('TEST_SEED', random.randrange(10**9) if IS_LONG else 1))
 N_HISTORIES, N_STEPS, WINDOW = 200 if IS_LONG else 8, 80, 3
+SEEDS = range(SEED, SEED + N_HISTORIES)
 GUESSED = '$SYS/broker/subscription-filter/messages/guessed'
 
 CONDITIONS = {
@@ -91,6 +93,9 @@ class History:
                 getattr(self, step)()
                 self.read()
             self.finish()
+        except AssertionError:
+            print('', *self.log, sep='\n')
+            raise
         finally:
             self.broker.close()
 
@@ -118,14 +123,14 @@ class History:
         prefix = copy.topic[: copy.topic.index('/') + 1] if copy.topic.startswith('?') else ''
         message, number = json.loads(copy.payload), int(copy.properties[b'n'])
         self.log.append(f'  gets {number} on {copy.topic}, QoS {copy.qos}, for s{copy.subscription_id}')
-        story = '\n'.join(self.log)
-        assert CONDITIONS[own](message), f'the filter of the subscription does not hold:\n{story}'
-        assert CONDITIONS[prefix](message), f'the filter of the callback does not hold:\n{story}'
+        event = self.log[-1].strip()
+        assert CONDITIONS[own](message), f'the filter of the subscription does not hold: {event}'
+        assert CONDITIONS[prefix](message), f'the filter of the callback does not hold: {event}'
         if prefix == own:
             self.n_exact += own != ''
         else:
             may_guess = self.entries is OVERLAPPING and number <= self.n_in_doubt
-            assert may_guess, f'the prefix must be "{own}":\n{story}'
+            assert may_guess, f'the prefix must be "{own}": {event}'
             self.n_guessed += 1
 
     def finish(self):
@@ -135,9 +140,7 @@ class History:
         while self.unanswered:
             self.acknowledge()
         self.read_counter()
-        assert self.n_counted or not self.n_guessed or not self.can_count, 'a guess is not counted:\n' + '\n'.join(
-            self.log
-        )
+        assert self.n_counted or not self.n_guessed or not self.can_count, 'a guess is not counted'
 
     def read_counter(self):
         """It begins anew with each start."""
@@ -170,14 +173,14 @@ class History:
         self.log.append(f'  s{identifier}: {prefix}{topic} with options {options} gives {code}')
         # A first prefix can be refused beside a restored subscription without a filter.
         may_collide = prefix and ('', topic) in self.held and {'restart', 'crash'} & set(self.log)
-        assert code == options & 3 or may_collide, '\n'.join(self.log)
+        assert code == options & 3 or may_collide, self.log[-1]
         if code <= 2:
             self.held.add((prefix, topic))
 
     def unsubscribe(self):
         entry = self.random.choice(sorted(self.held) or self.entries)
         self.log.append(f'  {"".join(entry)}')
-        assert (self.client.unsubscribe(''.join(entry)) == 0) == (entry in self.held), '\n'.join(self.log)
+        assert (self.client.unsubscribe(''.join(entry)) == 0) == (entry in self.held), self.log[-1]
         self.held.discard(entry)
 
     def answer(self, place):
@@ -244,18 +247,20 @@ class History:
         self.start()
 
 
-def play(kind, entries, n_histories):
-    n_exact = 0
-    for seed in range(SEED, SEED + n_histories):
-        history = History(kind, seed, entries)
-        history.play()
-        n_exact += history.n_exact
-    assert n_exact > 0, 'no copy had a prefix'
+exact_copies = Counter()  # with a prefix, for each kind of history that was played
 
 
+def play(kind, seed, entries):
+    history = History(kind, seed, entries)
+    history.play()
+    exact_copies[kind, entries is APART] += history.n_exact
+
+
+@pytest.mark.history
+@pytest.mark.parametrize('seed', SEEDS)
 @pytest.mark.parametrize('name', ORDINARY)
-def test_prefixes_are_exact_in_ordinary_use(name):
-    play(ORDINARY[name], OVERLAPPING, N_HISTORIES)
+def test_prefixes_are_exact_in_ordinary_use(name, seed):
+    play(ORDINARY[name], seed, OVERLAPPING)
 
 
 def test_a_restart_keeps_the_order_of_sent_copies():
@@ -267,11 +272,19 @@ def test_queued_copies_keep_their_prefix_after_the_last_unsubscribe():
     History(ORDINARY['queue'], 172, OVERLAPPING).play()
 
 
+@pytest.mark.history
+@pytest.mark.parametrize('seed', SEEDS[: N_HISTORIES // 2])
 @pytest.mark.parametrize('name', FAULTS)
-def test_prefixes_are_exact_without_overlaps(name):
-    play(FAULTS[name], APART, N_HISTORIES // 2)
+def test_prefixes_are_exact_without_overlaps(name, seed):
+    play(FAULTS[name], seed, APART)
 
 
+@pytest.mark.history
+@pytest.mark.parametrize('seed', SEEDS)
 @pytest.mark.parametrize('name', FAULTS)
-def test_a_guess_is_counted_and_keeps_the_condition(name):
-    play(FAULTS[name], OVERLAPPING, N_HISTORIES)
+def test_a_guess_is_counted_and_keeps_the_condition(name, seed):
+    play(FAULTS[name], seed, OVERLAPPING)
+
+
+def test_each_kind_has_had_copies_with_a_prefix():
+    assert all(exact_copies.values()), exact_copies

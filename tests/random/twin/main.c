@@ -4,9 +4,10 @@
  *
  *     twin                                      all excuses, then one run of each mix; many with TEST_LONG=1
  *     twin --mix share --seed 7 --steps 500     one run
+ *     twin --mix 'prefix*'                      all mixes whose names match
  *     twin --mix old-filter                     the fixed history of an excuse (excuses.c)
  *     twin --refuse old-filter                  fail where this excuse is needed
- *     twin --plugin PATH                        another build of the plugin
+ *     twin --plugin PATH                        another build of the plugin. The default is the variable TEST_PLUGIN
  *     twin --option 'plugin_opt_x y'            a line for its configuration; may be repeated
  *     twin --alone                              no plugin and no filters: tests the test
  *     twin --runs 100                           that many seeds of each mix, beginning with --seed
@@ -17,7 +18,7 @@
  *     twin --no-shrink                          do not look for a shorter history that fails in the same way
  *     twin --skip 3,10-15                       leave steps out
  *
- * After a failure it leaves steps out as long as what fails is of the same kind, and prints those that remain. What a
+ * If a single run fails, it leaves steps out as long as what fails is of the same kind, and prints those that remain. What a
  * step does depends on its number, the seed and the state it finds, not on the random numbers of the steps before it.
  * TWIN_LOG=1 lets the brokers log everything; the logs are printed after a failure.
  *
@@ -25,6 +26,7 @@
  */
 #include "tests/random/twin/script.h"
 
+#include <fnmatch.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -78,13 +80,13 @@ static struct {
     unsigned runs; /* of each mix; 0: as usual */
     bool shrinks;
     const char *skip;
-    const char *mix;     /* NULL: all */
+    const char *mix;     /* a pattern */
     const char *kind;    /* NULL: all */
     const char *refused; /* an excuse; NULL: none */
     char options[1024];
     const char *seed; /* NULL: test_seed() */
     unsigned steps;   /* 0: as usual */
-} wanted = {.shrinks = true};
+} wanted = {.shrinks = true, .mix = "*"};
 
 static struct {
     const char *kind;
@@ -93,8 +95,9 @@ static struct {
 } kinds[MAX_KINDS];
 
 /* Of each excuse. */
-static size_t uses[MAX_EXCUSES];       /* in the present case */
-static size_t total_uses[MAX_EXCUSES]; /* in all mixes */
+static size_t uses[MAX_EXCUSES];           /* in the present mix or fixed history */
+static size_t worst[MAX_EXCUSES][N_WORST]; /* in the worst runs of the present mix */
+static size_t total_uses[MAX_EXCUSES];     /* in all mixes */
 
 /* ---- what is said ---------------------------------------------------------------------------------------------- */
 
@@ -346,7 +349,7 @@ static void print_counts(void) {
 }
 
 static bool is_wanted(const char *name) {
-    return wanted.mix == NULL || strcmp(name, wanted.mix) == 0;
+    return fnmatch(wanted.mix, name, 0) == 0;
 }
 
 static void open_run(const struct mix *mix) {
@@ -360,6 +363,10 @@ static void open_run(const struct mix *mix) {
         run.admins[side].fd = -1;
     }
     test_defer(close_run, NULL);
+}
+
+static void reset_counts(void) {
+    memset(worst, 0, sizeof worst);
     memset(kinds, 0, sizeof kinds);
     memset(uses, 0, sizeof uses);
     run.copies = 0;
@@ -396,7 +403,7 @@ static unsigned n_steps(void) {
 }
 
 /* Long runs leave the two worst runs of a mix out of the totals, because one step can excuse all later messages. */
-static bool execute_and_count(size_t worst[MAX_EXCUSES][N_WORST]) {
+static bool execute_and_count(void) {
     size_t before[MAX_EXCUSES];
     memcpy(before, uses, sizeof before);
     const bool good = execute();
@@ -412,48 +419,59 @@ static bool execute_and_count(size_t worst[MAX_EXCUSES][N_WORST]) {
     return good;
 }
 
-static void run_mix(const struct mix *mix) {
+static void check_coverage(void) {
+    bool is_whole = run.plugin != NULL && wanted.steps == 0 && wanted.skip == NULL;
+    CHECK(!has(PREFIXES) || !is_whole || run.colliding > 0,
+          "no copy with a prefix was judged beside another subscription");
+    CHECK(!run.is_indexed || has(MAY_NOT_COUNT) || run.index_matches > 0,
+          "the index has found nothing");
+}
+
+/* False: something was wrong. */
+static bool run_seed(const struct mix *mix, uint64_t seed) {
     open_run(mix);
-    size_t worst[MAX_EXCUSES][N_WORST] = {{0}};
-    bool good = true;
-    uint64_t seed = wanted.seed == NULL ? test_seed() : strtoull(wanted.seed, NULL, 10);
-    for (unsigned i = 0; i < n_runs() && (good || run.go_on); i++) {
-        read_skip();
-        run.seed = seed + i;
-        /* In doubt, `changed` can deliver through an overlapping subscription (docs/edge-cases.md). */
-        run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
-        if (run.is_indexed && has(LATE | ADDS)) {
-            run.mix.features &=
-                ~(unsigned)SHARES; /* any config_file acts as in group-without-rules */
-        }
-        run.steps = n_steps();
-        good = execute_and_count(worst) && good;
+    read_skip();
+    run.seed = seed;
+    /* In doubt, `changed` can deliver through an overlapping subscription (docs/edge-cases.md). */
+    run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
+    if (run.is_indexed && has(LATE | ADDS)) {
+        run.mix.features &= ~(unsigned)SHARES; /* any config_file acts as in group-without-rules */
     }
-    print_counts();
-    if (!good && !run.go_on) {
-        test_note("twin --mix %s --seed %" PRIu64 " --steps %u, step %u: %s: %s", run.mix.name,
-                  run.seed, run.steps, run.step, run.kind, run.error);
+    run.steps = n_steps();
+    /* See support/sort_failures.py. */
+    test_note("history %" PRIu64 " --mix %s --steps %u --runs 1 --no-shrink", seed, mix->name,
+              run.steps);
+    const bool good = execute_and_count();
+    CHECK(good, "step %u: %s: %s", run.step, run.kind, run.error);
+    if (!good && !run.go_on && n_runs() == 1) {
         if (wanted.shrinks) {
             shrink();
         }
         print_history();
     }
     forget_logs();
-    CHECK(good, "%s: %s", run.kind, run.error);
-    bool is_whole = good && run.plugin != NULL && wanted.steps == 0 && wanted.skip == NULL;
-    CHECK(!has(PREFIXES) || !is_whole || run.colliding > 0,
-          "no copy with a prefix was judged beside another subscription");
-    CHECK(!run.is_indexed || !good || has(MAY_NOT_COUNT) || run.index_matches > 0,
-          "the index has found nothing");
+    return good;
 }
 
-/* The cases are the mixes that are wanted, in the order of the table. */
-static void run_next_mix(void) {
+/* The cases are the runs of the mixes that are wanted, in the order of the table. */
+static void run_next_seed(void) {
     static size_t next;
-    while (!is_wanted(mixes[next].name)) {
+    while (!is_wanted(mixes[next / n_runs()].name)) {
         next++;
     }
-    run_mix(&mixes[next++]);
+    const struct mix *mix = &mixes[next / n_runs()];
+    const size_t nth = next++ % n_runs();
+    const uint64_t first = wanted.seed == NULL ? test_seed() : strtoull(wanted.seed, NULL, 10);
+    if (nth == 0) {
+        reset_counts();
+    }
+    const bool good = run_seed(mix, first + nth);
+    if (nth + 1 == n_runs()) {
+        print_counts();
+        if (good) {
+            check_coverage();
+        }
+    }
 }
 
 /* ---- excuses --------------------------------------------------------------------------------------------------- */
@@ -481,6 +499,7 @@ static void run_next_history(void) {
     }
     const struct excuse *row = &excuses[next++];
     open_run(&(struct mix){row->name, row->features});
+    reset_counts();
     bool good = play_history(row, NULL);
     CHECK(good, "step %u: %s: %s", run.step, run.kind, run.error);
     CHECK(uses[row - excuses] > 0, "the history does not use its excuse");
@@ -574,26 +593,43 @@ static bool read_arguments(int argc, char **argv) {
     return optind == argc && wanted.steps <= MAX_STEPS;
 }
 
-int main(int argc, char **argv) {
-    struct test_case cases[MAX_EXCUSES + N_ROWS(mixes) + 1];
+enum { NAME_BYTES = 48 };
+
+/* Each run is a case of its own, so that a failure hides no later seed. Returns the number of cases. */
+static size_t list_cases(struct test_case *cases, char (*names)[NAME_BYTES]) {
     size_t n = 0;
-    run.plugin = TEST_PLUGIN;
-    if (!read_arguments(argc, argv)) {
-        fprintf(stderr, "usage: see the top of tests/random/twin/main.c\n");
-        return 2;
-    }
     for (size_t i = 0; i < n_excuses && i < MAX_EXCUSES; i++) {
         if (is_history_wanted(&excuses[i])) {
             cases[n++] = (struct test_case){excuses[i].name, run_next_history};
         }
     }
     for (size_t i = 0; i < N_ROWS(mixes); i++) {
-        if (is_wanted(mixes[i].name)) {
-            cases[n++] = (struct test_case){mixes[i].name, run_next_mix};
+        for (unsigned k = 1; k <= n_runs() && is_wanted(mixes[i].name); k++, n++) {
+            snprintf(names[n], NAME_BYTES, "%s, run %u", mixes[i].name, k);
+            cases[n] = (struct test_case){names[n], run_next_seed};
         }
     }
-    if (wanted.mix == NULL) {
+    if (n > 0 && strchr(wanted.mix, '*') != NULL) {
         cases[n++] = (struct test_case){"excuses stay within their caps", check_caps};
     }
-    return run_tests(1, argv, cases, n);
+    return n;
+}
+
+int main(int argc, char **argv) {
+    const char *other = getenv("TEST_PLUGIN");
+    run.plugin = other == NULL ? TEST_PLUGIN : other;
+    if (!read_arguments(argc, argv)) {
+        fprintf(stderr, "usage: see the top of tests/random/twin/main.c\n");
+        return 2;
+    }
+    const size_t most = MAX_EXCUSES + N_ROWS(mixes) * n_runs() + 1;
+    struct test_case *cases = calloc(most, sizeof *cases);
+    char(*names)[NAME_BYTES] = calloc(most, sizeof *names);
+    int status = 2;
+    if (cases != NULL && names != NULL) {
+        status = run_tests(1, argv, cases, list_cases(cases, names));
+    }
+    free(cases);
+    free(names);
+    return status;
 }
