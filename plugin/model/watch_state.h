@@ -20,7 +20,7 @@ struct watch_state {
     uint8_t per_found;          /* the fields of per: and except: that a message has had (per_lint.h) */
     uint8_t n_without_per;      /* copies that lacked one of the others */
     uint8_t n_except_checks;    /* copies that were examined only for the fields of except: */
-    uint8_t n_times;            /* copies that DETECT_EARLY_TIME has seen */
+    uint8_t n_arguments;        /* copies that DETECT_EARLY_ARGUMENT has seen */
     bool saw_text_or_image : 1; /* a copy that was held back for a missing value was a text or an image */
     bool told_format : 1;       /* a note has said that a payload was not JSON, or could not be decoded */
     bool told_size : 1;         /* a note has said that a payload was too long */

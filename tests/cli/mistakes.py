@@ -391,3 +391,33 @@ def test_a_typographic_minus():
             assert f'"{number}" has a typographic minus' in run('grep', '$payload<0', text=form.format(number)).stderr
         for other in '-1.5', '\u2013':
             assert run('grep', '$payload<0', text=form.format(other)).stderr == ''
+
+
+def notes_on_cell(expression, cell):
+    table = f'time,topic,h,t\n08:00:00,a,50,5\n08:01:00,a,51,{cell}\n08:02:00,a,52,{cell}\n'
+    columns = '--time-column time --topic-column topic --payload-column none'.split()
+    return run('grep', *columns, expression, text=table).stderr
+
+
+def test_numbers_that_a_spreadsheet_has_formatted():
+    styles = {'(3.25)': 'parentheses', '3.25-': 'its minus at the end', '２１．５': 'full-width', '-３': 'full-width'}
+    for cell, style in styles.items():
+        for text in '.t<9', 'changed:.t&by:1':
+            assert notes_on_cell(text, cell).count(f'line 3: "{cell}" has {style}') == 1
+        assert notes_on_cell('.h>0', cell) == ''
+    for cell in '(none)', '()', '--', '２階':
+        assert notes_on_cell('.t<9', cell) == ''
+
+
+def test_day_numbers():
+    for text in "sql:.t < '2026-03-04'", 'sql:FLOOR(AGE(.t)) > 60':
+        for cell in '46082', '46082.25':
+            assert notes_on_cell(text, cell).count(f'line 3: "{cell}" is read as seconds') == 1
+        assert 'day number' not in notes_on_cell(text, '1772323200')
+        assert 'day number' not in run('grep', text, text='{"t":46082}\n').stderr
+    assert notes_on_cell('sql:FLOOR(.t) > 9', '46082') == ''
+
+
+def test_a_comma_that_number_reads():
+    assert notes_on_cell('sql:NUMBER(.t) > 21', '"21,5"') == ''
+    assert 'NUMBER(.t) reads it' in notes_on_cell('sql:NUMBER(.h) > 0 AND .t > 0', '"21,5"')

@@ -540,7 +540,8 @@ static void test_a_filter_that_holds_back_everything(void) {
         const char *payload, *reason, *filter;
     } rows[] = {
         {"{\"temp\":21.5,}", "the payload cannot be read as JSON"},
-        {"{\"temp\":\"21.5 C\"}", "a value is not a number"},
+        {"{\"temp\":\"21.5 C\"}", "NUMBER(.temp) reads it"},
+        {"{\"temp\":\"warm\"}", "a value is not a number"},
         {"{\"data\":{\"celsius\":21.5}}", ": .temp is missing"},
         {"{\"rx\":[{\"rssi\":21.5}]}", "is missing in a list", "t?.rx[*].snr>5"},
         {"{\"temp\":null}", ": .temp is null"},

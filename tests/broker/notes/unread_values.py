@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A filter that cannot read its value says so: a time that AGE cannot read, and a payload that is not JSON."""
+"""A filter that cannot read its value says so: an argument of AGE or NUMBER, and a payload that is not JSON."""
 
 import json
 import re
@@ -137,6 +137,30 @@ def test_a_restored_subscription():
     site.restart(signal.SIGTERM)
     site.publish(site.report(1, t=LOCAL))
     assert NO_ZONE in the_note(site)
+
+
+# ---- numbers with a unit ----
+
+
+@pytest.mark.parametrize('config', [{}, {'indexed': ['t/+']}], ids=['ordinary', 'indexed'])
+@pytest.mark.parametrize('options', ['', 'becomes&'])
+def test_each_of_a_crowd_is_told_of_an_ambiguous_number(options, config):
+    site = Site(**config)
+    clients = [site.connect(str(n), f't/%2B?{options}sql:NUMBER($payload) > {30 + n}') for n in range(5)]
+    site.publish(*[b'40,25 W', b'unavailable', b'error 404', b'20 W'] * 110, topic='t/good')
+    assert notes(site) == []
+    site.publish(b'40,125 W', topic='t/late')
+    assert [len(received(client)) for client in clients] == [110] * 5
+    assert [note.startswith('in a message on t/late, $payload has a comma') for note in notes(site)] == [True] * 5
+
+
+def test_an_unread_number_does_not_end_a_restored_alarm():
+    site = Site()
+    site.connect('a', 't?becomes&sql:NUMBER($payload) < 12').disconnect()
+    site.restart(signal.SIGTERM)
+    site.publish(b'11.7 V', b'unavailable', b'1 250 mV', b'11.5 V', b'12.6 V', b'9,9 V')
+    assert [message.payload for message in received(site.connect('a'))] == [b'11.7 V', b'9,9 V']
+    assert '$payload is not a number like' in the_note(site)
 
 
 # ---- payloads that are not JSON ----

@@ -51,6 +51,8 @@ OPERANDS = [
     ('.port!=0,202', 'for a list', having('port', 1), having('port', 0, 202)),
     ('.t=21,5', 'for a list', having('t', 21, 5), having('t', 21.5)),
     ('.t=21,5', 'for a decimal comma', having('t', 21.5), having('t', 21, 5)),
+    ('.c[*]=1,2', 'for a list', having('c', [1], [3, 2]), having('c', [], [3])),
+    ('.c[*].v!=1,2,3', 'comma', having('c', having('v', 4)), having('c', having('v', 4, 2))),
     ('.id=0x7E8', 'hexadecimal', having('id', 2024), having('id', 1)),
     ('.id!=0x10&.id!=0x20', 'hexadecimal', having('id', 1), having('id', 16, 32)),
     ('.bus=a&.id!=0XFFffFFff', 'hexadecimal', [{'bus': 'a', 'id': 1}], [{'bus': 'a', 'id': 2**32 - 1}]),
@@ -91,6 +93,26 @@ def test_no_proposal_without_a_sure_meaning(play):
         'sql:.t / 2 / 2 / 2 MOD 2 = 0',
     ):
         assert 'write' not in find('.*(?:comma|fraction).*', play(mistake, having('t', 1.5))[1]), mistake
+
+
+def test_elements_that_are_texts_can_have_commas(play):
+    messages = having('c', ['1,2'], [3, '1,2'])
+    assert play('.c[*]=1,2', messages) == (payloads(messages), [])
+
+
+def test_a_number_with_a_unit(play):
+    wanted, others = having('t', '26.5 C', '30,5'), having('t', '20 C') * 25
+    for mistake in '.t>25', 'sql:.t BETWEEN 25 AND 40', 'sql:.t IN (26.5, 30.5)':
+        call = find(r'has a unit.* (\S+) reads it', play(mistake, others + wanted)[1])
+        assert play(f'sql:{call} > 25', others + wanted) == (payloads(wanted), [])
+    assert play('.k=air&.t>25', [{'k': 'text', 't': '5 C'}] * 25)[1] == []
+
+
+def test_an_ambiguous_number_between_readable_ones(play):
+    readable = having('p', '40,25 W')
+    arrived, notes = play('sql:NUMBER(.p) > 30', readable * 220 + having('p', 'unavailable', '40,125 W') * 2 + readable)
+    assert arrived == payloads(readable * 221)
+    assert len(notes) == 1 and '.p has a comma that may separate thousands' in notes[0]
 
 
 def test_fractions_that_floor_cannot_take(play):

@@ -6,6 +6,7 @@
 #include <locale.h>
 #include <math.h>
 #include <pthread.h>
+#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -101,6 +102,54 @@ struct ref_number ref_number_parse(const char *text, size_t bytes) {
     if (is_integer && !number.is_integer) {
         number.digits = trimmed;
     }
+    return number;
+}
+
+static regex_t quantity_form, excluded_form, unit_form;
+
+static void compile_forms(void) {
+    static const char quantity[] =
+        "^([+-]?([0-9]+,[0-9]+|[0-9]+[.]?[0-9]*|[.][0-9]+)([eE][+-]?[0-9]+)?)";
+    static const char excluded[] = "^[+-]?(0[xX]|[1-9][0-9]{0,2},[0-9]{3}([^0-9]|$))";
+    static const char unit[] = "^([^0-9]|[ms][23]/)*([ms][23])?$";
+    if (regcomp(&quantity_form, quantity, REG_EXTENDED) != 0 ||
+        regcomp(&excluded_form, excluded, REG_EXTENDED) != 0 ||
+        regcomp(&unit_form, unit, REG_EXTENDED) != 0) {
+        abort();
+    }
+}
+
+static struct ref_number number_before_unit(struct ref_text text) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, compile_forms);
+    char ascii[64 + 1] = "";
+    for (size_t i = 0; i < text.bytes && text.bytes < sizeof ascii; i++) {
+        ascii[i] = (signed char)text.text[i] > 0 ? text.text[i] : '?';
+    }
+    regmatch_t number;
+    if (regexec(&excluded_form, ascii, 0, NULL, 0) == 0 ||
+        regexec(&quantity_form, ascii, 1, &number, 0) != 0) {
+        return (struct ref_number){.known = false};
+    }
+    const size_t bytes = (size_t)number.rm_eo;
+    const char *unit = ref_trim((struct ref_text){ascii + bytes, text.bytes - bytes}).text;
+    if (strspn(unit, ".,:+-") > 0 || regexec(&unit_form, unit, 0, NULL, 0) != 0) {
+        return (struct ref_number){.known = false};
+    }
+    ascii[strcspn(ascii, ",")] = '.';
+    return ref_number_parse(ascii, bytes);
+}
+
+struct ref_number ref_quantity(struct ref_text text) {
+    if (text.text == NULL) {
+        return (struct ref_number){.known = false};
+    }
+    struct ref_number number = ref_number_parse(text.text, text.bytes);
+    if (!number.known) {
+        number = number_before_unit(ref_trim(text));
+    }
+    number.digits =
+        (struct ref_text){NULL, 0}; /* beyond 64 bits, the result of a function is a double */
     return number;
 }
 

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/base/quantity.h"
+
+enum { MAX_BYTES = 64, GROUP_DIGITS = 3 };
+
+static struct sf_text skip(struct sf_text text, size_t bytes) {
+    return (struct sf_text){text.data + bytes, text.bytes - bytes};
+}
+
+static size_t count_digits(struct sf_text text) {
+    size_t n = 0;
+    while (n < text.bytes && sf_is_digit(text.data[n])) {
+        n++;
+    }
+    return n;
+}
+
+static struct sf_text without_sign(struct sf_text text) {
+    const bool has_sign = sf_text_starts_with(text, "-") || sf_text_starts_with(text, "+");
+    return has_sign ? skip(text, 1) : text;
+}
+
+/* For an unsigned number like 21,5, the number of digits after the comma. Otherwise 0. */
+static size_t count_comma_decimals(struct sf_text text) {
+    const size_t whole = count_digits(text);
+    if (whole == 0 || whole == text.bytes || text.data[whole] != ',') {
+        return 0;
+    }
+    return count_digits(skip(text, whole + 1));
+}
+
+bool sf_quantity_is_ambiguous(struct sf_text text) {
+    text = without_sign(sf_text_trim(text));
+    return count_comma_decimals(text) == GROUP_DIGITS && count_digits(text) <= GROUP_DIGITS &&
+           text.data[0] != '0';
+}
+
+/* Whether the digit at `at` is a power, as in m3/h and m/s2. */
+static bool is_power(struct sf_text unit, size_t at) {
+    const bool has_base = at > 0 && (unit.data[at - 1] == 'm' || unit.data[at - 1] == 's');
+    const bool ends_factor = at + 1 == unit.bytes || unit.data[at + 1] == '/';
+    return (unit.data[at] == '2' || unit.data[at] == '3') && has_base && ends_factor;
+}
+
+/* Other digits than powers would make the whole text a date, a version or a duration. */
+static bool is_unit(struct sf_text unit) {
+    static const char signs[] = ".,:+-";
+    for (size_t at = 0; at < unit.bytes; at++) {
+        if (sf_is_digit(unit.data[at]) && !is_power(unit, at)) {
+            return false;
+        }
+    }
+    return unit.bytes == 0 || memchr(signs, unit.data[0], strlen(signs)) == NULL;
+}
+
+static struct sf_number parse_before_unit(struct sf_text text) {
+    const struct sf_text digits = without_sign(text);
+    const struct sf_text unit = skip(digits, sf_number_scan(digits, &(bool){false}));
+    if (sf_text_starts_with(digits, "0x") || sf_text_starts_with(digits, "0X") ||
+        !is_unit(sf_text_trim(unit))) {
+        return sf_number_none();
+    }
+    return sf_number_parse((struct sf_text){text.data, text.bytes - unit.bytes});
+}
+
+struct sf_number sf_quantity_parse(struct sf_text text) {
+    text = sf_text_trim(text);
+    if (text.bytes == 0 || sf_quantity_is_ambiguous(text)) {
+        return sf_number_none();
+    }
+    if (text.bytes > MAX_BYTES) {
+        return sf_number_parse(text);
+    }
+    const struct sf_text digits = without_sign(text);
+    if (count_comma_decimals(digits) == 0) {
+        return parse_before_unit(text);
+    }
+    /* A number with a point is a double, so the result does not refer to this copy. */
+    char with_point[MAX_BYTES];
+    memcpy(with_point, text.data, text.bytes);
+    with_point[text.bytes - digits.bytes + count_digits(digits)] = '.';
+    return parse_before_unit((struct sf_text){with_point, text.bytes});
+}
+
+bool sf_quantity_may_be_meant(struct sf_text text) {
+    for (size_t at = 0; at < text.bytes && at < MAX_BYTES && !sf_is_letter(text.data[at]); at++) {
+        if (sf_is_digit(text.data[at])) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Quantities, which NUMBER reads (LANGUAGE, numbers with a unit): numbers that can have a decimal comma and a unit. */
+#ifndef SUBFILTER_QUANTITY_H
+#define SUBFILTER_QUANTITY_H
+
+#include "filter/base/number.h"
+
+/* In the note that advises NUMBER. */
+#define SF_IS_QUANTITY "has a unit or a comma"
+
+/* As sf_number_parse, but also for texts like -43dBm and 21,5. The unit is ignored. */
+struct sf_number sf_quantity_parse(struct sf_text text);
+
+/* Whether a text begins like 1,250, whose comma may separate thousands. */
+bool sf_quantity_is_ambiguous(struct sf_text text);
+
+/* Whether a text looks like a measurement. "$5" and "1 250 W" do; "unavailable" and "error 404" do not. */
+bool sf_quantity_may_be_meant(struct sf_text text);
+
+#endif
