@@ -80,6 +80,10 @@ class PrefixBroker(WorkQueue):
     def send(self, topic, *values, **options):
         self.publish([{'v': value} for value in values], topic, **options)
 
+    def retain(self, numbers, qos=1):
+        """Publish each number on the topic s/<number>."""
+        self.publisher.ping(b''.join(mqtt.publication(f's/{n}', b'{"v":%d}' % n, (), True, qos) for n in numbers))
+
     def crash(self):
         """Directly after a save."""
         self.save()
