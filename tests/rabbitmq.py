@@ -120,7 +120,7 @@ class Edge(Broker):
         else:  # the edge of the Sparkplug host
             bridge = bridge.replace('STATE/+ in', 'STATE/+ out')
         self.n_subscriptions = len(re.findall(r'^topic \S+ (in|both) ', bridge, re.M))
-        saving = manual.example('recommended-configuration') + 'persistence_location {folder}/\n'
+        saving = manual.recommended_lines() + 'persistence_location {folder}/\n'
         super().__init__(options=ANONYMOUS + 'log_type debug\n' + saving + bridge, plugin_options='',
                          listeners='listener {port} 127.0.0.1\n')
         self.clocks.start()  # the bridge reconnects by its timer

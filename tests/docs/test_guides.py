@@ -12,7 +12,7 @@ from connection import Connection, publish_packets
 from process import Broker
 
 TOLERANCE_MS = 500  # the timelines show whole seconds
-FOR_ALARMS = 'persistence_location /var/lib/mosquitto/\n' + manual.example('recommended-configuration')
+FOR_ALARMS = 'persistence_location /var/lib/mosquitto/\n' + manual.recommended_lines()
 
 
 def start(more=''):
@@ -111,5 +111,5 @@ def test_the_reader_can_count_the_watchdogs():
 
 
 def test_the_tutorial_has_the_lines_that_the_promises_are_tested_with():
-    recommended = set(manual.example('recommended-configuration').splitlines())
+    recommended = set(manual.recommended_lines().splitlines())
     assert recommended <= set(''.join(manual.examples('tutorial-saving')).splitlines())

@@ -109,9 +109,9 @@ def test_an_acl_also_in_a_share_group(terminals):
 def test_the_switch(terminals):
     subscribe, publish, filtered = manual.examples('tutorial-property')
     switch_off, unfiltered, switch_on = manual.examples('tutorial-switch')
+    terminals.subscribe(subscribe)
     for switch, output in (switch_off, unfiltered), (switch_on, filtered):
         terminals.reload(switch)
-        terminals.subscribe(subscribe)
         terminals.run_clients(publish)
         assert terminals.printed() == output
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Takes the steps of docs/workers.md with its own settings, program and commands. Only the paths and the port differ."""
+"""Takes the steps of docs/workers.md with examples/worker/worker.js. The broker has both blocks of docs/operations.md,
+with other paths and listeners, and without logins."""
 
 import json
 import os
@@ -7,22 +8,17 @@ import re
 import shlex
 import signal
 import subprocess
-from pathlib import Path
 
 import manual
 import mqtt
 import pytest
 from brokers import Mosquitto
-from cases import skip_without, to_close
+from cases import to_close
 from connection import PATIENCE_S, Connection
-from stage import ROOT, Log, Process, new_folder, new_port
+from production import PATH, PLUGIN, RECOMMENDED
+from stage import Log, Process, new_folder, new_port
+from worker import CHANGE, END_SESSION, LEAVE, MODULES, PROGRAM, STARTS, Worker
 
-MODULES = ROOT / '.deps/mqttjs/node_modules'
-PATH = f'{Path(os.environ["MOSQUITTO"]).parents[1]}/bin:{os.environ["PATH"]}'
-PROGRAM = manual.example('workers-program')
-STARTS = manual.example('workers-start').splitlines()
-CHANGE = manual.example('workers-change')
-LEAVE, END_SESSION = manual.examples('workers-remove')
 BAD_JOB = '{"amount":666}'
 THROWING = PROGRAM.replace('console.log(job)', f"if (job === '{BAD_JOB}') throw new Error('bad job'); console.log(job)")
 # Its first job lasts until SIGUSR2, and the others never end. It then publishes "over", behind any PUBACK.
@@ -40,10 +36,6 @@ TWO_STEPS = PROGRAM.replace(
 )
 WITH_LOGIN = THROWING.replace('port: 11883', "port: 11883, username: 'w1', password: 'secret'")
 
-skip_without('node')
-if not MODULES.exists():
-    pytest.skip('scripts/setup installs MQTT.js where node and npm are', allow_module_level=True)
-
 
 class Site(Process):
     """The broker, a publisher, and the jobs that all workers have printed."""
@@ -51,11 +43,12 @@ class Site(Process):
     def __init__(self, more_lines=''):
         self.folder, self.port, self.log, self.done = new_folder(), new_port(), Log(), Log()
         self.n_orders, self.more_lines = 0, more_lines
+        (self.folder / 'subscription-filter-settings.json').write_text('{}')
         self.start()
 
     def start(self):
-        lines = re.sub(r'/usr/\S+', os.environ['TEST_PLUGIN'], manual.example('install-loading'))
-        lines += manual.example('workers-settings').replace('/var/lib/mosquitto', str(self.folder))
+        lines = re.sub(r'/usr/\S+', PLUGIN, RECOMMENDED.replace('/var/lib/mosquitto', str(self.folder)))
+        lines = re.sub('(?m)^(listener|allow_anonymous|password_file|acl_file) .*', '', lines)
         lines += f'allow_anonymous true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
         broker = Mosquitto(self.folder, lines + self.more_lines)
         self.watch(broker, broker.stdout)
@@ -106,28 +99,6 @@ class Site(Process):
         with self.done.changed:
             self.done.changed.wait_for(lambda: jobs <= set(self.done.lines), PATIENCE_S / 4)
             assert set(self.done.lines) == jobs
-
-
-class Worker(Process):
-    def __init__(self, site, command, program=PROGRAM, answer='ready'):
-        self.log, self.jobs = Log(), set()
-        (site.folder / 'worker.js').write_text(program.replace('11883', str(site.port)))
-        process = subprocess.Popen(
-            shlex.split(command),
-            cwd=site.folder,
-            env=os.environ | {'NODE_PATH': str(MODULES)},
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-            text=True,
-        )
-        self.watch(process, process.stderr)
-        site.done.follow(self.read_jobs())
-        self.log.await_line(answer)
-
-    def read_jobs(self):
-        for line in self.process.stdout:
-            self.jobs.add(line)
-            yield line
 
 
 @pytest.fixture
@@ -218,7 +189,7 @@ def test_a_dead_worker_keeps_its_queue_until_it_is_removed(site, interrupt):
     assert leaver.jobs and leaver.jobs <= jobs
 
     leaver.stop()
-    site.run(END_SESSION)
+    site.run(END_SESSION.strip() + ' -t none -E')
     assert not site.connect('w3').is_resumed
     interrupt(site)
     site.await_only(jobs | later | site.order(30))
@@ -253,7 +224,7 @@ def test_a_failed_job_stays_queued_if_its_publish_is_denied(tmp_path):
 
 
 def test_the_rights_of_a_worker(tmp_path):
-    (tmp_path / 'acl').write_text('topic write orders\nuser w1\n' + manual.example('workers-acl'))
+    (tmp_path / 'acl').write_text('topic write orders\n' + manual.example('workers-acl').replace('worker', 'w1'))
     site = Site(f'acl_file {tmp_path}/acl\n')
     site.collect_failures('-u w1 -E')
     Worker(site, STARTS[0], WITH_LOGIN)
@@ -392,6 +363,11 @@ def test_leaving_under_a_wrong_name_says_so(site):
 def test_a_refused_filter_stops_the_worker(site):
     worker = Worker(site, STARTS[0].replace('>', '=>'), answer='Not authorized')
     assert worker.process.wait(PATIENCE_S) == 1
+
+
+def test_a_worker_without_a_filter_does_not_join(site):
+    assert Worker(site, 'node worker.js w1', answer='Usage').process.wait(PATIENCE_S) == 2
+    assert not site.connect('w1').is_resumed
 
 
 def test_the_jobs_that_no_filter_wants(site):

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 //
-// For scripts/lint: the script of the page in web/, and the client of MQTT.js that a test drives. Mistakes only:
+// For scripts/lint: the script of the page in web/, and the programs that use MQTT.js. Mistakes only:
 // Prettier owns the layout.
 'use strict';
 
@@ -42,6 +42,10 @@ module.exports = [
             globals: Object.fromEntries(globals.map((name) => [name, 'writable'])),
         },
         rules: Object.fromEntries(mistakes.map((rule) => [rule, 'error'])),
+    },
+    {
+        files: ['examples/worker/*'],
+        languageOptions: {globals: {Buffer: 'readonly', console: 'readonly'}},
     },
     {
         // These scripts use each other's names, which tsc checks.

@@ -109,6 +109,30 @@ char *manual_example(const char *name) {
     return block->text;
 }
 
+static void print_broker_lines(FILE *out, char *block) {
+    char *rest;
+    for (char *line = strtok_r(block, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+        if (!strstr(line, "plugin") && !strstr(line, "listener") &&
+            !strstr(line, "allow_anonymous") && !strchr(line, '/')) {
+            fprintf(out, "%s\n", line);
+        }
+    }
+}
+
+char *manual_recommended_lines(void) {
+    char *lines;
+    size_t bytes;
+    FILE *out = open_memstream(&lines, &bytes);
+    REQUIRE(out != NULL, "out of memory");
+    print_broker_lines(out, manual_example("operations-configuration"));
+    const struct manual_block *instruction = manual_examples("operations-addition");
+    REQUIRE(instruction->next != NULL, "the addition has no block");
+    print_broker_lines(out, instruction->next->text);
+    fclose(out);
+    test_defer(free, lines);
+    return lines;
+}
+
 char *manual_code_span(char **text) {
     char *start = strchr(*text, '`');
     char *end = start ? strchr(start + 1, '`') : NULL;

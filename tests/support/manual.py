@@ -60,5 +60,20 @@ def code_spans(text: str) -> list[str]:
     return re.findall('`([^`]+)`', text)
 
 
+def recommended_configuration() -> str:
+    """Both blocks of docs/operations.md, combined as that page says."""
+    instruction, addition = examples('operations-addition')
+    [removed] = code_spans(instruction)
+    before, after = example('operations-configuration').split(removed + '\n')
+    return before + addition + after
+
+
+def recommended_lines() -> str:
+    """The same for a test that has its own plugin settings, listeners, logins and folder."""
+    own = ('global_plugin', 'plugin_opt_', 'listener', 'allow_anonymous', '\n')
+    lines = recommended_configuration().splitlines(keepends=True)
+    return ''.join(line for line in lines if not line.startswith(own) and '/' not in line)
+
+
 if __name__ == '__main__':
     print(example(sys.argv[1]), end='')

@@ -139,7 +139,7 @@ class House:
     def __init__(self, config, entities, bridge='', automation='', access=ANONYMOUS, files=()):
         self.broker = Broker(
             text=access
-            + manual.example('recommended-configuration')
+            + manual.recommended_lines()
             + 'persistence_location {folder}/\nset_tcp_nodelay true\nlistener {port} 127.0.0.1\n'
             + 'global_plugin {plugin}\nplugin_opt_config_file {folder}/config.json\n'
             + bridge,

@@ -103,9 +103,7 @@ def test_restarts_lose_nothing(group, filter):
         client.wait(2)
 
     plugin = 'persistence_location {folder}/\nglobal_plugin {plugin}\nplugin_opt_state_file {folder}/state\n'
-    broker = start(
-        text=ANONYMOUS + WEBSOCKETS + LISTENERS + manual.example('recommended-configuration') + plugin + CONTROL
-    )
+    broker = start(text=ANONYMOUS + WEBSOCKETS + LISTENERS + manual.recommended_lines() + plugin + CONTROL)
     open_page(broker.address)
     commands = []
     for i, (name, interpreter) in enumerate(INSTALLED):

@@ -204,9 +204,9 @@ static struct broker *start_star_edge(struct broker *hub, char name, const char 
                                  "topic edge-b/# in 1",
                                  in,
                                  NULL};
-    struct broker *edge = broker_start(PLUGIN PERSISTENT LISTENER("") "%s%s%s",
-                                       manual_example("recommended-configuration"),
-                                       adapted_example("star-edge", lines), more);
+    struct broker *edge =
+        broker_start(PLUGIN PERSISTENT LISTENER("") "%s%s%s", manual_recommended_lines(),
+                     adapted_example("star-edge", lines), more);
     broker_start_clocks(edge);
     return edge;
 }
@@ -263,8 +263,8 @@ struct star {
 };
 
 static struct star start_star(void) {
-    struct star star = {.hub = broker_start(PERSISTENT LISTENER("") "%s",
-                                            manual_example("recommended-configuration"))};
+    struct star star = {.hub =
+                            broker_start(PERSISTENT LISTENER("") "%s", manual_recommended_lines())};
     star.line = relay_open(broker_port(star.hub, 2), broker_port(star.hub, 1));
     star.a = start_star_edge(star.hub, 'a', "");
     REQUIRE(broker_await_log(star.hub, "Sending SUBACK to edge-a"), "a does not subscribe");

@@ -18,7 +18,7 @@ void begin(const char *configuration) {
 void begin_as_recommended(const char *more) {
     char configuration[1000];
     snprintf(configuration, sizeof configuration, "%spersistence_location @DIR@/\n%s",
-             manual_example("recommended-configuration"), more);
+             manual_recommended_lines(), more);
     begin(configuration);
 }
 

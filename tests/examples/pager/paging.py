@@ -47,7 +47,7 @@ class Broker(stage.Broker):
 
     def __init__(self, lines='', plugin=PLUGIN, acl=''):
         super().__init__(
-            plugin + manual.example('recommended-configuration') + 'autosave_interval 0\n' + lines,
+            plugin + manual.recommended_lines() + 'autosave_interval 0\n' + lines,
             'pager',
             acl + manual.example('pager-acl'),
         )

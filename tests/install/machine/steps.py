@@ -19,7 +19,7 @@ BUILD = 'sudo apt update.*\ndpkg-buildpackage.*'  # build.sh has run these lines
 
 def install(machine):
     """With the recommended configuration. Returns what apt has printed."""
-    machine.append(BROKER_CONF, manual.example('recommended-configuration'))
+    machine.append(BROKER_CONF, manual.recommended_lines())
     return machine.run(re.sub(BUILD, '', manual.example('install-debian-plugin')))
 
 

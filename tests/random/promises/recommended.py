@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recommended configuration of broker and client, as docs/alarms.md prints it."""
+"""The recommended configuration of broker and client, as docs/operations.md and docs/alarms.md print it."""
 
 import getopt
 import re
@@ -7,7 +7,7 @@ import shlex
 
 import manual
 
-BROKER_LINES = manual.example('recommended-configuration')
+BROKER_LINES = manual.recommended_lines()
 (QUEUE,) = map(int, re.findall(r'^max_queued_messages (\d+)$', BROKER_LINES, re.MULTILINE))
 UPGRADES = 'upgrade_outgoing_qos true' in BROKER_LINES.splitlines()
 

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: BSD-3-Clause
+//
+// A worker in a filtered share group. It takes one job at a time, and acknowledges the job when it is done.
+// docs/workers.md explains it.
+//
+//   node worker.js NAME FILTER     joins the group, or changes this worker's filter
+//   node worker.js NAME --leave    leaves the group, and finishes the queued jobs
+'use strict';
+
+const mqtt = require('mqtt');
+
+const broker = {host: '127.0.0.1', port: 11883};
+const group = '$share/workers/orders';
+const timeLimitMs = 60000;
+
+/** Put your own code here. If it throws, the job has failed. @param {string} job */
+async function work(job) {
+    console.log(job);
+}
+
+const [name, filter] = process.argv.slice(2);
+if (!name || !filter) {
+    console.error('Usage: node worker.js NAME FILTER, or node worker.js NAME --leave');
+    process.exit(2);
+}
+
+const client = mqtt.connect({
+    ...broker,
+    protocolVersion: 5,
+    clientId: name,
+    clean: false,
+    properties: {sessionExpiryInterval: 4294967295, receiveMaximum: 1},
+    resubscribe: false, // or MQTT.js skips subscribe() after a reconnect
+    reconnectOnConnackError: true,
+});
+
+/** @param {string} job */
+async function workInTime(job) {
+    let timer;
+    const timeout = new Promise((_, reject) => {
+        timer = setTimeout(reject, timeLimitMs, new Error('The job took too long'));
+    });
+    try {
+        await Promise.race([work(job), timeout]);
+    } finally {
+        clearTimeout(timer);
+    }
+}
+
+/**
+ * MQTT.js reads no packets while it delays a PUBACK, so a job could not wait for the broker's answers. The worker
+ * therefore writes the PUBACK itself.
+ * @param {mqtt.IStream} connection the one on which the job came. A later one may use its messageId for another job
+ * @param {number} messageId
+ */
+function sendPuback(connection, messageId) {
+    if (connection.writable) connection.write(Buffer.from([0x40, 2, messageId >> 8, messageId & 255]));
+}
+
+client.handleMessage = async ({payload, messageId}, readOn) => {
+    const connection = client.stream;
+    readOn(new Error()); // with an error, MQTT.js sends no PUBACK
+    try {
+        await workInTime(payload.toString());
+    } catch (error) {
+        console.error(error);
+        await client.publishAsync('failed/orders', payload, {qos: 1});
+    }
+    if (messageId) sendPuback(connection, messageId); // a job with QoS 0 has none
+};
+
+/** @param {Error | null} error */
+function onSubscribed(error) {
+    console.error(error ? error.message : 'ready');
+    if (error && client.connected) process.exit(1);
+}
+
+/** @type {mqtt.PacketCallback} */
+function onLeft(error, answer) {
+    if (answer?.cmd !== 'unsuback') return console.error(name, error?.message);
+    /** @type {Record<number, string>} */
+    const results = {0: 'has left', 17: 'was not a member'};
+    console.error(name, results[answer.granted[0]] ?? 'may not leave');
+}
+
+client.on('error', (error) => console.error(error.message));
+client.on('connect', () => {
+    if (filter === '--leave') client.unsubscribe(group, onLeft);
+    else client.subscribe(`${group}?${filter}`, {qos: 1}, onSubscribed);
+});
