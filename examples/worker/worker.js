@@ -57,6 +57,7 @@ function sendPuback(connection, messageId) {
     if (connection.writable) connection.write(Buffer.from([0x40, 2, messageId >> 8, messageId & 255]));
 }
 
+/** @type {mqtt.MqttClient['handleMessage']} */
 client.handleMessage = async ({payload, messageId}, readOn) => {
     const connection = client.stream;
     readOn(new Error()); // with an error, MQTT.js sends no PUBACK

@@ -47,7 +47,8 @@ void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, b
     static const char start[] = "$topic[";
     static const char cancelled[] =
         "plugin_opt_per_topic gives each topic its own state, so per:$topic[n] joins none, and silent: reports the "
-        "rare topics of a healthy device. Subscribe to one topic that each device sends regularly, such as +/status";
+        "rare topics of a healthy device. Unsubscribe, and subscribe to one topic that each device sends regularly, "
+        "such as +/status";
     const struct sf_delivery *options = sf_filter_delivery(filter);
     const struct wildcards wildcards = find_wildcards(topic_filter);
     int n_named = 0, n_differing = 0;
