@@ -9,6 +9,7 @@
  */
 #include "cli/cli.h"
 #include "cli/log/log_record.h"
+#include "common/dryrun/simulator.h"
 #include "filter/base/error.h"
 
 #include <jansson.h>
@@ -162,8 +163,9 @@ static const char *judge(struct matcher *matcher, const struct subject *subject,
     }
     subject_note_topic(subject, json_string_value(json_object_get(attrs, "$topic")), print_once,
                        matcher);
-    const bool arrives = !filter || (sf_eval(filter, matcher->message) == SF_TRUE &&
-                                     options_allow(filter, matcher->message));
+    const bool arrives =
+        !filter || (sf_eval(filter, matcher->message) == SF_TRUE &&
+                    simulator_try_first(filter, matcher->message) != THROTTLE_DROP);
     return arrives ? "match" : "nomatch";
 }
 

@@ -208,3 +208,20 @@ enum throttle_answer simulator_publish(struct simulator *simulator, const struct
     }
     return answer;
 }
+
+static void *copy_nothing(const void *own) {
+    (void)own;
+    return malloc(1);
+}
+
+enum throttle_answer simulator_try_first(struct sf_filter *filter, struct sf_message *message) {
+    const struct simulator_receiver receiver = {.copy = copy_nothing, .free = free};
+    const struct simulator_message published = {.topic.data = "", .payload.data = "", .content = message};
+    struct simulator simulator;
+    enum throttle_answer answer = THROTTLE_DELIVER;
+    if (simulator_init(&simulator, filter, (struct simulator_settings){0}, receiver)) {
+        answer = simulator_publish(&simulator, &published);
+    }
+    simulator_deinit(&simulator);
+    return answer;
+}

@@ -3,6 +3,7 @@
 
 #include "common/throttle/becomes.h"
 #include "common/throttle/results.h"
+#include "filter/base/invariant.h"
 
 #include <string.h>
 
@@ -10,7 +11,7 @@ static bool watches_changes(const struct throttle *throttle) {
     return throttle->delivery->silent_s > 0 && throttle->delivery->has_changed;
 }
 
-static bool has_memory(const struct throttle *throttle) {
+bool alarm_memory_is_used(const struct throttle *throttle) {
     return throttle->delivery->has_becomes || watches_changes(throttle);
 }
 
@@ -58,7 +59,7 @@ static bool forget_record(struct throttle *throttle, struct record *record, uint
 
 void alarm_memory_forget(struct throttle *throttle, uint64_t now_ms,
                          void (*report)(void *user, uint64_t key), void *user) {
-    if (!has_memory(throttle)) {
+    if (!alarm_memory_is_used(throttle)) {
         return;
     }
     struct records *records = &throttle->records;
@@ -74,10 +75,7 @@ void alarm_memory_forget(struct throttle *throttle, uint64_t now_ms,
 
 void alarm_memory_merge_forgetting(struct throttle *throttle, const struct throttle *from,
                                    void *(*share)(void *deferred), uint64_t now_ms) {
-    if (!has_memory(throttle)) {
-        throttle_merge(throttle, from, share);
-        return;
-    }
+    INVARIANT(alarm_memory_is_used(throttle));
     for (uint32_t i = 0; i < from->records.n_timed; i++) {
         struct record *original = from->records.heap[i];
         if (!survives(from, original) || records_find(&throttle->records, original->key) != NULL) {
@@ -125,7 +123,7 @@ void alarm_memory_restore_timed(struct throttle *throttle, struct record *record
     } else if (watches_changes(throttle) && saved->is_outdated) {
         forget_values(throttle, record);
     }
-    if (has_memory(throttle) && saved->is_of_another_user) {
+    if (alarm_memory_is_used(throttle) && saved->is_of_another_user) {
         (void)forget_record(throttle, record, now_ms);
     }
 }

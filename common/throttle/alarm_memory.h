@@ -24,6 +24,9 @@ struct alarm_memory {
     uint64_t results[3 * SF_MAX_COMPARISON_WORDS];
 };
 
+/* Whether the options of a throttle have such a memory. */
+bool alarm_memory_is_used(const struct throttle *throttle);
+
 /* ---- keys with a deferred message ---- */
 
 /* False: the key is not in the wait of becomes:<time>. */
@@ -60,7 +63,8 @@ SF_MUST_CHECK enum throttle_outcome alarm_memory_restore(struct throttle *thrott
 void alarm_memory_forget(struct throttle *throttle, uint64_t now_ms,
                          void (*report)(void *user, uint64_t key), void *user);
 
-/* Like throttle_merge, but copy only what alarm_memory_forget would leave of `from`. */
+/* Like throttle_merge, but copy only what alarm_memory_forget would leave of `from`. Only for throttles with
+ * an alarm memory. */
 void alarm_memory_merge_forgetting(struct throttle *throttle, const struct throttle *from,
                                    void *(*share)(void *deferred), uint64_t now_ms);
 
