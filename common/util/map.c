@@ -77,7 +77,7 @@ static bool resize(struct map *map, size_t capacity) {
 }
 
 bool map_reserve(struct map *map) {
-    if ((map->count + 1) * 3 <= map->table.capacity * 2) {
+    if (map_has_room(map)) {
         return true;
     }
     return resize(map, map->table.capacity == 0 ? MIN_CAPACITY : map->table.capacity * 2);

@@ -65,6 +65,11 @@ static inline void *map_get(const struct map *map, const void *a, const void *b)
  * cannot fail if (a, b) is in the map, or after map_reserve. */
 bool map_put(struct map *map, const void *a, const void *b, void *value) __attribute__((warn_unused_result));
 
+/* Whether one more pair needs no memory. */
+static inline bool map_has_room(const struct map *map) {
+    return (map->count + 1) * 3 <= map->table.capacity * 2;
+}
+
 /* Make room for one more pair, so that the next map_put of a new pair cannot fail. false: out of memory. */
 bool map_reserve(struct map *map) __attribute__((warn_unused_result));
 

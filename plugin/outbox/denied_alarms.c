@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/outbox/denied_alarms.h"
 
+#include "filter/base/invariant.h"
 #include "plugin/outbox/confirm.h"
 #include "plugin/outbox/ordering.h"
 #include "plugin/outbox/sent_alarms.h"
@@ -149,6 +150,7 @@ static void postpone(struct sent_alarm *alarm, uint64_t now_ms) {
 
 /* Call pending_reserve first. */
 static void send_again(struct sent_alarm *alarm) {
+    INVARIANT(alarm->schedule->outboxes->spare != NULL);
     struct pending *copy = ordering_due(alarm->schedule, &alarm->ticket, deferred_message_ref(alarm->message));
     copy->n_denials = alarm->n_denials & (unsigned)MAX_DENIALS;
     sent_alarms_drop(alarm);
