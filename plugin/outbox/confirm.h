@@ -36,6 +36,11 @@ void confirm_restored(struct pending *alarm);
 struct pending *confirm_find_handed(const struct outbox *outbox, const char *address, const char *topic,
                                     const void *payload, uint32_t payload_bytes);
 
+/* A hash by which MESSAGE_OUT recognizes a copy. READ and MESSAGE_OUT have the same address for the topic (F42). The
+ * broker reuses addresses, so the topic and both ends of the payload count too. */
+uintptr_t confirm_identify(const struct outboxes *outboxes, const char *address, const char *topic,
+                           struct sf_text payload);
+
 /* Call this when outboxes->last has had its chance to leave at once. If that copy is still pending, it is probed. One
  * without a message is given up instead, unless it may be queued and there is memory to keep track of it. */
 void confirm_settle(struct outboxes *outboxes);

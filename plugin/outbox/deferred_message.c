@@ -160,3 +160,10 @@ size_t deferred_message_unpin(struct deferred_message *message) {
     free_if_unused(message);
     return bytes;
 }
+
+struct deferred_message *deferred_message_ref_pinned(struct deferred_message *message) {
+    if (message->n_references == 0) {
+        message->budget->waiting_bytes += message->bytes;
+    }
+    return deferred_message_ref(message);
+}

@@ -72,6 +72,9 @@ void *deferred_message_rewrite(const void *deferred, struct sf_text payload) __a
 size_t deferred_message_pin(struct deferred_message *message);
 size_t deferred_message_unpin(struct deferred_message *message);
 
+/* Take a reference to a message that may have only pins. It then counts against its budget again. */
+struct deferred_message *deferred_message_ref_pinned(struct deferred_message *message);
+
 /* Only for deferred_message_unref. */
 void deferred_message_release(struct deferred_message *message);
 

@@ -64,6 +64,7 @@ struct outbox {
     struct throttle_budget budget; /* common/throttle/ and pending.c; scheduler.c when a group gets another payer */
     struct schedule *ready;        /* turns.c: schedules with unsent copies; they take turns */
     struct sent_alarm *restored;   /* sent_alarms.c: to send again when the client returns, in their order */
+    struct sent_alarm *doubted;    /* sent_alarms.c: from the listing until CONNECT (doubted_alarms.h) */
     bool has_alarms_with_per;      /* scheduler.c: a schedule with this alarm_outbox has had per: */
 
     /* outbox.c writes the rest */
@@ -79,13 +80,14 @@ struct returning_client {
     bool may_have_inflight; /* it may have unacknowledged messages */
 };
 
-/* The alarms that are kept for a crash (sent_alarms.h). */
+/* The alarms that are kept for a crash or a broken connection (sent_alarms.h). */
 struct sent_alarms {
     struct broker_saves *saves; /* NULL: there is no journal */
     const char *folder;         /* for broker_saves_look */
     uint64_t looked_at;         /* handover.order of the last copy that caused a look */
     struct map by_key;          /* (schedule, key) -> its alarm */
     struct map by_topic;        /* (schedule, topic hash) -> a list of alarms; only with per: */
+    struct map by_message;      /* (outbox, identity) -> a list of alarms that may be mistaken */
     struct sent_alarm *unsaved; /* the oldest first */
     size_t n_unsaved;
     size_t bytes; /* of their messages */

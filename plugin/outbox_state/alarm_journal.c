@@ -36,7 +36,7 @@ static const struct deferred_message *message_of(const struct journal_entry *ent
         return NULL;
     }
     if (entry->sent != NULL) {
-        return entry->sent->message;
+        return entry->sent->is_only_for_doubt ? NULL : entry->sent->message;
     }
     return entry->alarm == NULL ? throttle_deferred(entry->schedule->throttle, entry->key) : entry->alarm->message;
 }
