@@ -179,9 +179,10 @@ def test_line_for_telegraf():
     open_snippets('Python')
     says('#uses-details', 'the callback of a subscription gets nothing for topic?filter')
     for topic, filter, wanted in (
-        ('a/+', '.v>1', '?.v>1/a/+'),
-        ('a/#', "sql:.\"a b\" = 'm/s'", "?sql:.\"a b\" = 'm%2Fs'/a/#"),
-        ('#', '.v>1', '?.v>1/#'),
+        ('a/+', '.v>1', '$share/?.v>1/a/+'),
+        ('a/#', "sql:.\"a b\" = 'm/s'", "$share/?sql:.\"a b\" = 'm%2Fs'/a/#"),
+        ('#', '.v>1', '$share/?.v>1/#'),
+        ('$share/g/a/+', '.v>1', '$share/g?.v>1/a/+'),
     ):
         try_filter(topic, filter)
         browser.wait(f'offered.topic == {topic!r} && offered.filter == {filter!r}')
@@ -189,4 +190,4 @@ def test_line_for_telegraf():
         telegraf = Client(broker)
         telegraf.subscribe(wanted)
         Client(broker).publish([('a/b', '{"v":0}'), ('a/c', '{"v":2,"a b":"m/s"}')])
-        assert [topic for topic, _ in telegraf.received()] == [wanted.split('/')[0] + '/a/c']
+        assert [topic for topic, _ in telegraf.received()] == ['a/c']

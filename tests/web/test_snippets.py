@@ -312,9 +312,8 @@ def test_rows_that_need_the_prefix_say_where_it_is_refused():
     open_snippets()
     for filter, links in ('.v>1', ['refuse this spelling']), ('', []):
         offer('t', filter)
-        for target in 'Node-RED', 'Telegraf':
-            choose_target(target)
-            assert texts(f'[data-name="{target}"] a[href$="#prefix.md#where-it-is-refused"]') == links, target
+        choose_target('Node-RED')
+        assert texts('[data-name="Node-RED"] a[href$="#prefix.md#where-it-is-refused"]') == links
 
 
 def test_only_a_copy_with_the_filter_last_is_replaced():

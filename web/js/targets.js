@@ -14,7 +14,7 @@ const TARGETS = {
     'Home Assistant': homeAssistantRows,
 };
 const TARGET_NAMES = Object.keys(TARGETS);
-const ALWAYS_FILTER_FIRST = ['Node-RED', 'Telegraf', 'Trigger or entity']; /* names of rows */
+const ALWAYS_FILTER_FIRST = ['Node-RED', 'Trigger or entity']; /* names of rows */
 const TARGET_KEY = 'snippet target';
 
 let chosenTarget = TARGET_NAMES.find((name) => name == storage('localStorage')?.getItem(TARGET_KEY)) ?? TARGET_NAMES[0];
@@ -135,7 +135,7 @@ const adviceRow = (name, warning, advice) =>
  * @param {string} row the name of the row that was copied
  */
 function rememberCopy({topic, filter, isFirst}, row) {
-    const written = subscriptionOf(topic, filter, isFirst || ALWAYS_FILTER_FIRST.includes(row));
+    const written = subscriptionOf(topic, filter, (isFirst && row != 'Telegraf') || ALWAYS_FILTER_FIRST.includes(row));
     if (!(written.isFirst && takesTwoFilters(topic))) copiedBefore.push(written);
 }
 
