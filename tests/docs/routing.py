@@ -6,10 +6,14 @@ Such a program prints a line for each call: the callback's name, the real topic 
 
 import os
 import subprocess
+from pathlib import Path
 
 import manual
+import pytest
+from cases import skip_without
 from stage import Broker, Log, Process
 
+GOPATH = Path(os.environ.get('PAHO_GO', '/usr/share/gocode'))
 NAMES = ['any', 'hot', 'cold']
 TOPIC = 'sensor/1/temperature'
 SETTINGS = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_mqtt3 filter\npersistence true\n'
@@ -37,6 +41,16 @@ def start_broker():
     broker = Broker(SETTINGS, 'user', '')
     broker.start()
     return broker
+
+
+def build_go(source, folder):
+    """Returns the program's path."""
+    skip_without('go')
+    if not (GOPATH / 'src/github.com/eclipse/paho.mqtt.golang').exists():
+        pytest.skip('not installed: golang-github-eclipse-paho.mqtt.golang-dev')
+    settings = {'GO111MODULE': 'off', 'GOPATH': str(GOPATH), 'CGO_ENABLED': '0'}
+    subprocess.run(['go', 'build', source], cwd=folder, env=os.environ | settings, check=True)
+    return folder / source.stem
 
 
 class Program(Process):

@@ -7,25 +7,15 @@ them stands for the expression in docs/prefix.md.
 Debian has no Paho for Java. To test it, set PAHO_JAVA to a class path with its clients for MQTT 3 and 5.
 """
 
-import json
 import os
-import subprocess
 from pathlib import Path
 
 import manual
 import pytest
 from cases import skip_without
-from routing import REAL_TOPIC, SUBSCRIPTIONS, Program, check_calls, start_broker
-from stage import ROOT
+from node_red import flows_of, node_red
+from routing import REAL_TOPIC, SUBSCRIPTIONS, Program, build_go, check_calls, start_broker
 
-GOPATH = Path('/usr/share/gocode')
-NODE_RED = Path(os.environ.get('NODE_RED', ROOT / '.deps/node-red/node_modules/node-red/red.js'))
-NODE_RED_SETTINGS = {
-    'httpAdminRoot': False,  # without these two, it would open a port
-    'httpNodeRoot': False,
-    'telemetry': {'enabled': False},
-    'nodesIncludes': ['10-mqtt.js', '15-change.js', '10-function.js'],
-}
 # Beside those of the manual: SQL with characters that regular expressions know, a final #, and a throttle.
 ODD_SUBSCRIPTIONS = {
     'sql': "?sql:(.a[0] * 2 %2B 1) %2F 3 = 1 OR $topic LIKE 'x_%'/odd/#",
@@ -55,14 +45,9 @@ def check_program(broker, program):
 
 
 def test_paho_go():
-    skip_without('go')
-    if not (GOPATH / 'src/github.com/eclipse/paho.mqtt.golang').exists():
-        pytest.skip('not installed: golang-github-eclipse-paho.mqtt.golang-dev')
     broker = start_broker()
     source = write_program(broker.folder, 'callbacks.go', 'Go')
-    settings = {'GO111MODULE': 'off', 'GOPATH': str(GOPATH), 'CGO_ENABLED': '0'}
-    subprocess.run(['go', 'build', source], cwd=broker.folder, env=os.environ | settings, check=True)
-    check_program(broker, Program(broker.folder / 'callbacks', str(broker.port), *ARGUMENTS))
+    check_program(broker, Program(build_go(source, broker.folder), str(broker.port), *ARGUMENTS))
 
 
 @pytest.mark.parametrize('version', ['3', '5'])
@@ -75,32 +60,8 @@ def test_paho_java(version):
     check_program(broker, Program('java', '-cp', os.environ['PAHO_JAVA'], source, str(broker.port), *ARGUMENTS))
 
 
-def nodes_of(name, subscription):
-    """An "mqtt in" node, the manual's change node, and a function that prints the call."""
-    pattern = manual.code_spans(REAL_TOPIC['Node-RED'])[-1]
-    rule = {'t': 'change', 'p': 'topic', 'pt': 'msg', 'from': pattern, 'fromt': 're', 'to': '', 'tot': 'str'}
-    nodes = [
-        {'type': 'mqtt in', 'broker': 'broker', 'topic': subscription, 'qos': '1', 'datatype': 'utf8'},
-        {'type': 'change', 'rules': [rule]},
-        {'type': 'function', 'func': f'console.log("{name}", msg.topic, msg.payload);'},
-    ]
-    return [
-        node | {'id': f'{name}{i}', 'z': 'flow', 'x': 0, 'y': 0, 'wires': [[f'{name}{i + 1}']] if i < 2 else []}
-        for i, node in enumerate(nodes)
-    ]
-
-
 @pytest.mark.parametrize('version', ['4', '5'], ids=['mqtt3', 'mqtt5'])
 def test_node_red(version):
-    if not NODE_RED.exists():
-        pytest.skip('scripts/setup installs Node-RED where node and npm are')
     assert manual.example('node-red-topic').strip() == SUBSCRIPTIONS['hot']
     broker = start_broker()
-    flows = [
-        {'id': 'flow', 'type': 'tab'},
-        {'id': 'broker', 'type': 'mqtt-broker', 'broker': '127.0.0.1', 'port': broker.port, 'protocolVersion': version},
-        *(node for name, subscription in ALL.items() for node in nodes_of(name, subscription)),
-    ]
-    broker.write('flows.json', json.dumps(flows))
-    broker.write('settings.js', f'module.exports = {json.dumps(NODE_RED_SETTINGS)};')
-    check_program(broker, Program('node', NODE_RED, '--userDir', broker.folder, 'flows.json'))
+    check_program(broker, node_red(broker, flows_of(broker, ALL, '1', protocolVersion=version)))

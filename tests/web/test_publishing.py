@@ -186,7 +186,7 @@ def test_line_for_telegraf():
     ):
         try_filter(topic, filter)
         browser.wait(f'offered.topic == {topic!r} && offered.filter == {filter!r}')
-        assert tomllib.loads(copy('Telegraf')) == {'topics': [wanted]}
+        assert tomllib.loads(copy('Telegraf'))['topics'] == [wanted]
         telegraf = Client(broker)
         telegraf.subscribe(wanted)
         Client(broker).publish([('a/b', '{"v":0}'), ('a/c', '{"v":2,"a b":"m/s"}')])
