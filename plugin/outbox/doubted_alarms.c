@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/outbox/doubted_alarms.h"
 
+#include "plugin/outbox/confirm.h"
 #include "plugin/outbox/sent_alarms.h"
 
 static bool has_tag(const struct sent_alarm *sent, uint32_t tag) {

@@ -15,7 +15,8 @@
 #ifndef PLUGIN_DOUBTED_ALARMS_H
 #define PLUGIN_DOUBTED_ALARMS_H
 
-#include "plugin/outbox/traffic.h"
+#include "plugin/broker/broker.h"
+#include "plugin/outbox/outbox.h"
 
 /* The broker lists a message whose copies may be mistaken for each other. One of them was for the prefix with this tag.
  * `may_be_shifted`: that copy has QoS 2, and follows one that may be waiting for PUBCOMP. */

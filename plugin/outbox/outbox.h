@@ -49,6 +49,12 @@ struct last_read {
     bool has_left;
 };
 
+/* What the queue model says about a copy that leaves (renaming.h). Zeroed for a client without prefixes. */
+struct departure {
+    uint32_t prefix_tag; /* 0: it has no prefix */
+    bool is_last;        /* the queue has no further copy of its message */
+};
+
 /* What is known about a client's queue in the broker. */
 struct queue_watch {
     struct queue_estimate estimate;

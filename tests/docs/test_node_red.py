@@ -62,10 +62,13 @@ def test_each_node_gets_all_retained_messages_and_standing_alarms(nodes, qos):
     program = node_red(broker, flows_of(broker, nodes, qos, **SESSION))
     program.start()
     broker.log.await_line('Sending SUBACK to red', times=len(nodes))
-    assert ('?' in broker.log.having(f'/temperature (QoS {qos})')[0]) == (nodes is not NODES)
     program.calls(broker)
-    for node, n in {'any': 2000, 'hot': 2000, 'alarm': 50, 'fire': 50}.items():
-        assert sensors_of(program, node) == list(range(n)), node
+    assert program.log.having(' sensor/')[0].split()[0] == next(iter(nodes))
+    for node in 'any', 'hot':
+        assert sensors_of(program, node) == list(range(2000)), node
+    for node in 'alarm', 'fire':  # the second alarm of a topic can wait in the plugin until the first has left
+        program.log.await_line(f'{node} sensor/', times=50)
+        assert sensors_of(program, node) == list(range(50)), node
 
 
 def deploy(port, flows, kind):
