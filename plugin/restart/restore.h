@@ -18,6 +18,7 @@
 #define PLUGIN_RESTORE_H
 
 #include "plugin/broker/broker.h"
+#include "plugin/state/database_mark.h"
 #include "plugin/subscribe/requests.h"
 
 #include <stdbool.h>
@@ -26,6 +27,7 @@ struct restore {
     mosquitto_plugin_id_t *id; /* of this plugin */
     struct requests *requests;
     size_t n_lost_alarms; /* see deferred_state_restore */
+    struct database_mark mark;
     bool done;
     bool lacks_state_file;      /* the broker saves sessions, but there is no place for their filters */
     bool may_have_saved_groups; /* see saved_groups_report */

@@ -284,6 +284,19 @@ def test_the_log_names_who_subscribes_without_its_filter(value, named):
             assert site.log().count(f'while filters were off: {2 * len(named.split())}.') == n
 
 
+def test_only_deliver_lets_clients_subscribe_while_the_state_file_is_unwritable(tmp_path):
+    (tmp_path / 'disk').mkdir()
+    with Site(f'plugin_opt_state_file {tmp_path}/disk/state\n', enabled='bypass') as site:
+        (tmp_path / 'disk').rename(tmp_path / 'gone')
+        site.wait(2)
+        with pytest.raises(ConnectionError, match='is refused'):
+            site.clients('t?.a>5')
+        site.switch('deliver')
+        clients = site.clients('t?.a>5')
+        site.send()
+        assert got(*clients) == [BOTH]
+
+
 def test_the_log_names_only_a_thousand_clients():
     with Site(enabled='deliver') as site:
         site.add_offline(1003, 't?.a>5', expiry_s=0)

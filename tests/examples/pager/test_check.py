@@ -109,7 +109,7 @@ def test_the_broker_and_its_figures():
         a_frozen_dead_and_restarted_broker,
         a_missing_plugin,
         lambda: a_lost_file('mosquitto.db', 'CRITICAL: problems is 1'),
-        lambda: a_lost_file('subscription-filter.jsonl', 'CRITICAL: 0 of 1 watchdogs'),
+        lambda: a_lost_file('subscription-filter.jsonl', 'CRITICAL: problems is 1'),
         a_watchdog_that_has_fired,
         warnings,
     )

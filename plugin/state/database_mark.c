@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/state/database_mark.h"
+
+#include "common/util/clock.h"
+#include "plugin/broker/log.h"
+#include "plugin/broker/private_names.h"
+#include "plugin/broker/quirks.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Databases contain these texts, so they must never change. */
+static const char mark_id[] = HIDDEN_ID "subscription-filter";
+static const char username_head[] = "subscription-filter for ";
+
+/* Clients can cause an update at each TICK. It therefore looks at only a few sessions, and a few subscriptions of each. */
+enum { FEW = 32, FULL_SEARCH_INTERVAL_S = 60 };
+
+/* The identifier of the client that the mark names. NULL: there is no mark. */
+static const char *named_client(void) {
+    const char *username = mosquitto_client_username(mosquitto_client(mark_id));
+    if (username == NULL || strncmp(username, username_head, strlen(username_head)) != 0) {
+        return NULL;
+    }
+    return username + strlen(username_head);
+}
+
+static void name_client(const char *id) {
+    char username[sizeof username_head + LONG_ID_BYTES];
+    snprintf(username, sizeof username, "%s%s", username_head, id);
+    quirk_set_expired_session(mark_id, username);
+}
+
+/* ---- at the start ---- */
+
+static bool has_subscriptions(const char *id) {
+    const struct mosquitto *client = mosquitto_client(id);
+    return client != NULL && mosquitto_client_sub_count(client) > 0;
+}
+
+static bool is_unknown(const struct state *state, const char *id) {
+    for (const struct state_record *record = state->restored; record != NULL; record = record->hh.next) {
+        if (strcmp(record->client, id) == 0) {
+            return false;
+        }
+    }
+    return state_file_lacks_client(state->path, id);
+}
+
+static void log_loss(const char *path, const char *id) {
+    char shown[LOG_TEXT_BYTES];
+    log_error("filters may be lost: client %s had one when the broker saved its sessions, but the state file '%s' does "
+              "not know that client. The file may be missing, old or from another broker. Clients without their filter "
+              "get every message, and shared subscriptions get none, until they subscribe again. See \"Lost filters\" "
+              "in docs/monitoring.md.",
+              log_text(shown, id), path);
+}
+
+void database_mark_check(struct database_mark *mark, const struct state *state) {
+    const char *named = named_client();
+    if (named == NULL || state->path == NULL) {
+        return;
+    }
+    char id[sizeof mark->to_mention];
+    snprintf(id, sizeof id, "%s", named);
+    mark->shows_loss = access(state->path, F_OK) != 0 || (has_subscriptions(id) && is_unknown(state, id));
+    if (mark->shows_loss) {
+        log_loss(state->path, id);
+    } else if (mosquitto_client(id) != NULL) {
+        memcpy(mark->to_mention, id, sizeof id);
+    }
+    /* The broker would now let the restored mark expire, and log that. A start that fails must still save one. */
+    (void)mosquitto_persist_client_delete(mark_id);
+    name_client(id);
+}
+
+void database_mark_start(struct database_mark *mark, const struct state *state, const struct subscriptions *all) {
+    mark->is_needed = state->tombstones.has_database;
+    if (mark->to_mention[0] != '\0' && session_find_by_id(all, mark->to_mention) == NULL) {
+        state_file_mention_client(state->file, mark->to_mention);
+    }
+}
+
+/* ---- while the broker runs ---- */
+
+static bool can_be_named(const struct session *session) {
+    if (session == NULL || session->is_clean || session_has_long_id(session)) {
+        return false;
+    }
+    const struct subscription *s = session->subscriptions;
+    for (size_t i = 0; i < FEW && s != NULL; i++, s = s->next_of_session) {
+        if (s->state == SUBSCRIPTION_HELD && !s->takes_all) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The newest of the last `n` sessions that the mark can name, or NULL. */
+static const struct session *find_newest(const struct session *sessions, size_t n) {
+    if (sessions == NULL) {
+        return NULL;
+    }
+    const struct session *session = ELMT_FROM_HH(sessions->hh.tbl, sessions->hh.tbl->tail);
+    for (size_t i = 0; i < n && session != NULL; i++, session = session->hh.prev) {
+        if (can_be_named(session)) {
+            return session;
+        }
+    }
+    return NULL;
+}
+
+/* The session that the mark should name, or NULL. It names `present` now, which can be NULL. */
+static const struct session *choose(struct database_mark *mark, const struct subscriptions *all,
+                                    const struct session *present, time_t now_s) {
+    const struct session *newest = find_newest(all->sessions, FEW);
+    if (newest != NULL) {
+        return newest;
+    }
+    if (can_be_named(present)) {
+        return present;
+    }
+    if (!clock_has_passed(FULL_SEARCH_INTERVAL_S, mark->searched_at_s, now_s)) {
+        return NULL;
+    }
+    mark->searched_at_s = now_s;
+    return find_newest(all->sessions, SIZE_MAX);
+}
+
+void database_mark_tick(struct database_mark *mark, const struct subscriptions *all, time_t now_s) {
+    if (now_s == mark->updated_at_s && all->n_held == mark->n_held && all->n_sessions_made == mark->n_sessions_made) {
+        return;
+    }
+    mark->updated_at_s = now_s;
+    mark->n_held = all->n_held;
+    mark->n_sessions_made = all->n_sessions_made;
+
+    const char *named = named_client();
+    const struct session *present = named == NULL ? NULL : session_find_by_id(all, named);
+    const struct session *chosen = choose(mark, all, present, now_s);
+    if (chosen == NULL) {
+        (void)mosquitto_persist_client_delete(mark_id);
+    } else if (chosen != present) {
+        name_client(chosen->id);
+    }
+}
