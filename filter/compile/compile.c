@@ -778,7 +778,7 @@ enum sf_status sf_compile_tree(struct sf_arena *arena, struct sf_fields *fields,
     struct compiler c = start(arena, fields, strict_integers);
     const struct sf_program *program = compile(&c, root);
     if (program == NULL ||
-        sf_guards_find(arena, root, strict_integers, &compiled_out->guards) != SF_OK) {
+        sf_guards_find(arena, fields, root, strict_integers, &compiled_out->guards) != SF_OK) {
         sf_emit_release_slots(&c.out);
         return SF_E_NOMEM;
     }

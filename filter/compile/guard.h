@@ -16,10 +16,11 @@ enum sf_key_type {
     SF_KEY_NUMBER,
     SF_KEY_INTEGER,     /* with strict_integers, 2.5 may make a condition unknown */
     SF_KEY_JSON_NUMBER, /* .a=25 is false for a word, not unknown */
+    SF_KEY_BEGINNING,   /* the first bytes of a text, for LIKE and STARTSWITH */
     SF_N_KEY_TYPES,
 };
 
-/* A key id stands for a slot and a type. */
+/* A key id stands for a slot and a type. SF_KEY_BEGINNING has an id of sf_fields.beginnings in place of the slot. */
 static inline uint32_t sf_key_id(uint32_t slot, enum sf_key_type type) {
     return (slot + 1) * SF_N_KEY_TYPES + type;
 }
@@ -31,6 +32,14 @@ static inline uint32_t sf_key_slot(uint32_t id) {
 static inline enum sf_key_type sf_key_type(uint32_t id) {
     return (enum sf_key_type)(id % SF_N_KEY_TYPES);
 }
+
+/* The part of a field that a key of the type SF_KEY_BEGINNING is made from. */
+struct sf_beginning {
+    uint32_t slot;
+    uint32_t bytes;
+};
+
+struct sf_beginning sf_key_beginning(const struct sf_fields *fields, uint32_t key_id);
 
 /* The key of a missing value. Guards exclude it: no number has this order, and a Bloom filter rarely has all these
  * bits. */
@@ -44,9 +53,13 @@ struct sf_guards {
     uint8_t n;
 };
 
-/* Find the guards of a tree that was compiled. SF_OK or SF_E_NOMEM. */
-SF_MUST_CHECK enum sf_status sf_guards_find(struct sf_arena *arena, const struct sf_node *root,
-                                            bool strict_integers, struct sf_guards *guards_out);
+/* Find the guards of a tree that was compiled. The caller must release them. SF_OK or SF_E_NOMEM. */
+SF_MUST_CHECK enum sf_status sf_guards_find(struct sf_arena *arena, struct sf_fields *fields,
+                                            const struct sf_node *root, bool strict_integers,
+                                            struct sf_guards *guards_out);
+
+/* Give back the references that guards, or their copies, have to sf_fields.beginnings. */
+void sf_guards_release(struct sf_fields *fields, const struct sf_guard *guards, size_t n);
 
 /* The size of a copy, with the Bloom filters. */
 size_t sf_guards_bytes(const struct sf_guard *guards, size_t n);

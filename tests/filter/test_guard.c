@@ -75,6 +75,17 @@ static void test_what_they_exclude(void) {
         {"sql:NOT (a <> 'x' OR v < 5)", {"a=y", "v=4"}, {"a=x,v=5"}},
         {"sql:LOWER(a) = 'a longer text'", {"a=A LONGER TEST"}, {"a=A LONGER TEXT"}},
         {"sql:LENGTH(a) > 1", {"a=x"}, {"a=xx", ""}},
+        {"sql:a LIKE 'abc%25'", {"a=abd", "a=ab", "a=", "a=ABC"}, {"a=abc", "a=abcd", ""}},
+        {"sql:a LIKE 'a_c'", {"a=bbc"}, {"a=abc", "a=aäc"}},
+        {"sql:a LIKE 'a!_%25' ESCAPE '!'", {"a=ab", "a=a!_"}, {"a=a_", "a=a_b"}},
+        {"sql:a LIKE '%25c'", {NULL}, {"a=c", "a=abc"}},
+        {"sql:a NOT LIKE 'a%25'", {NULL}, {"a=b"}},
+        {"sql:a STARTSWITH 'ä_'", {"a=äb", "a=ö_"}, {"a=ä_b", "a=b,a=ä_"}},
+        {"sql:a STARTSWITH 'ab' OR a LIKE 'cd%25'", {"a=ad"}, {"a=abx", "a=cdx"}},
+        {"sql:a STARTSWITH 'ab' OR a STARTSWITH 'c' OR a = 'd'", {NULL}, {"a=abx", "a=cx", "a=d"}},
+        {"sql:a STARTSWITH 'ab' AND a = 'abc'", {"a=ab"}, {"a=abc"}},
+        {"sql:UPPER(a) STARTSWITH 'AB'", {"a=ac"}, {"a=abc"}},
+        {"sql:.a STARTSWITH '12'", {"{\"a\":13}"}, {"{\"a\":123}", "{\"a\":\"\\u00312\"}"}},
         {".a[*]=1", {NULL}, {"{\"a\":[1,2]}"}},
     };
     open_fixture();
@@ -102,6 +113,7 @@ static void test_what_they_call_unknown(void) {
         {"a>1&a<5", "a=x", SF_UNKNOWN},
         {"a>1", "", SF_UNKNOWN},
         {"tag:A||B", "", SF_UNKNOWN},
+        {"sql:a STARTSWITH 'x'", "", SF_UNKNOWN},
         {".a=356938030000007", "{\"a\":\"356938030000008\"}", SF_FALSE},
         {".a=356938030000007", "{}", SF_UNKNOWN},
         {".a=356938030000007", "{\"a\":\"356938030000007\"}", SF_TRUE},
@@ -171,6 +183,35 @@ static void test_lists_of_any_length(void) {
     }
 }
 
+/* Each field and length has a key id of its own, which is used again when its last filter has gone. */
+static void test_beginnings_of_any_length(void) {
+    enum { N = 300 };
+    struct sf_filter *filters[N];
+    char text[2 * N];
+    size_t n_key_ids[2];
+    open_fixture();
+    for (int round = 0; round < 2; round++) {
+        const char name = "ab"[round];
+        for (int i = 0; i < N; i++) {
+            snprintf(text, sizeof text, "sql:%c STARTSWITH '%0*d'", name, i + 1, 7);
+            REQUIRE(compile(text, false), "%s", text);
+            filters[i] = sf_filter_ref(filter);
+        }
+        n_key_ids[round] = sf_schema_n_key_ids(schema);
+        for (int i = 0; i < N; i++) {
+            CHECK(sf_filter_guard(filters[i], 0).key_id < n_key_ids[round], "%d", i);
+            snprintf(text, sizeof text, "%c=%0*dx", name, i + 1, 7);
+            bind(text);
+            CHECK(engine_ask_guards(filters[i], message) == SF_TRUE, "%s", text);
+            text[2] = 'x';
+            bind(text);
+            CHECK(engine_ask_guards(filters[i], message) == SF_FALSE, "%s", text);
+            sf_filter_unref(filters[i]);
+        }
+    }
+    CHECK(n_key_ids[1] == n_key_ids[0], "%zu key ids, then %zu", n_key_ids[0], n_key_ids[1]);
+}
+
 static unsigned below(size_t n) {
     return (unsigned)(test_random(&random_state) % n);
 }
@@ -210,10 +251,12 @@ static void add_literal(struct text *out, bool is_number) {
 static void add_sql(struct text *out, unsigned depth) {
     static const char *const fields[] = {"a", "a", "a", ".a", ".a", "b", "LOWER(a)", ".b[*]"};
     static const char *const relations[] = {"=", "=", "<>", "<", "<=", ">", ">="};
+    static const char *const searches[] = {"LIKE", "LIKE", "STARTSWITH", "STARTSWITH", "ENDSWITH"};
+    static const char *const wildcards[] = {"", "", "%25", "_%25", "%257"};
     const char *field = PICK(fields), *relation = PICK(relations);
     const char *negation = below(5) == 0 ? "NOT " : "";
     bool is_number = strpbrk(relation, "=<") != relation || below(2) == 0;
-    switch (below(depth == 0 ? 4 : 9)) {
+    switch (below(depth == 0 ? 5 : 11)) {
     case 0:
         add(out, "%s%s %s ", negation, field, relation);
         add_literal(out, is_number);
@@ -231,6 +274,10 @@ static void add_sql(struct text *out, unsigned depth) {
             add_literal(out, is_number != (below(10) == 0));
             add(out, n > 1 ? "," : ")");
         }
+        break;
+    case 4:
+        add(out, "%s %s%s ", field, negation, PICK(searches));
+        add(out, "'%.*s%s'", 1 + (int)below(3), any_value(), PICK(wildcards));
         break;
     default:
         add(out, "%s(", negation);
@@ -308,6 +355,7 @@ int main(int argc, char **argv) {
         TEST(test_what_they_call_unknown),
         TEST(test_messages_that_no_filter_is_to_look_at),
         TEST(test_lists_of_any_length),
+        TEST(test_beginnings_of_any_length),
         TEST(test_guards_agree_with_random_filters),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
