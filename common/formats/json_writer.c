@@ -18,6 +18,19 @@ static bool is_plain(char c) {
     return (code > '"' && code != '\\') || code == ' ' || code == '!';
 }
 
+/* Tests eight bytes at once. If one is not plain, it or one of the differences has its highest bit set. */
+bool writer_is_plain(struct sf_text text) {
+    const uint64_t ones = UINT64_MAX / 255;
+    const uint64_t filler = ones * 'a' ^ sf_text_word("aaaaaaaa", text.bytes); /* after a short text */
+    uint64_t signs = 0;
+    for (size_t at = text.bytes; at > 0;) {
+        at = at > sizeof ones ? at - sizeof ones : 0;
+        const uint64_t word = sf_text_word(text.data + at, text.bytes) | filler;
+        signs |= word | (word - ones * ' ') | ((word ^ ones * '"') - ones) | ((word ^ ones * '\\') - ones);
+    }
+    return (signs & ones * 0x80) == 0;
+}
+
 static void add_escape(struct json_writer *out, char c) {
     static const char digits[] = "0123456789abcdef";
     if (c >= ' ') {

@@ -144,12 +144,12 @@ static struct cursor enter(const struct decoder *decoder, const struct cursor *p
 
 /* ---- "metrics" ---- */
 
-static void write_metrics(struct decoder *decoder, const struct cursor *parent);
+static void write_metrics(struct decoder *decoder, const struct cursor *parent, enum sf_extent extent);
 
-static void write_value(struct decoder *decoder, const struct cursor *cursor) {
+static void write_value(struct decoder *decoder, const struct cursor *cursor, enum sf_extent extent) {
     decoder->count++;
     if (cursor->metric.value.number == VALUE_TEMPLATE) {
-        write_metrics(decoder, cursor);
+        write_metrics(decoder, cursor, extent);
     } else {
         sparkplug_write_value(decoder->out, &cursor->metric.value, cursor->metric.type, decoder->is_command);
     }
@@ -160,15 +160,36 @@ static int32_t quality_of(const struct decoder *decoder, const struct sparkplug_
                                          : sparkplug_read_quality(metric, &decoder->out->fault);
 }
 
-static void write_metrics(struct decoder *decoder, const struct cursor *parent) {
+/* How much to write of a metric, if the object around it has the extent `outer`. A name that is not plain may be
+ * invalid, or be spelt differently in a path. */
+static enum sf_extent extent_of(const struct decoder *decoder, enum sf_extent outer, struct sf_text name) {
+    if (outer <= SF_EXTENT_SEARCHED || !writer_is_plain(name)) {
+        return SF_EXTENT_WHOLE;
+    }
+    return sf_choice_extent(decoder->out->choice, sf_choice_hash(name));
+}
+
+static void write_metric(struct decoder *decoder, const struct cursor *cursor, enum sf_extent outer) {
+    const struct sparkplug_metric *metric = &cursor->metric;
+    const enum sf_extent extent = extent_of(decoder, outer, metric->name);
+    const uint64_t skipped = extent == SF_EXTENT_NONE ? sparkplug_most_value_bytes(&metric->value, metric->type) : 0;
+    if (skipped > 0) {
+        writer_leave_out(decoder->out, strlen(",\"\":") + metric->name.bytes + skipped);
+        decoder->count++;
+    } else {
+        writer_add_key(decoder->out, metric->name);
+        write_value(decoder, cursor, extent);
+    }
+}
+
+static void write_metrics(struct decoder *decoder, const struct cursor *parent, enum sf_extent extent) {
     writer_add(decoder->out, "{");
     for (struct cursor cursor = enter(decoder, parent); advance(decoder, &cursor);) {
         if (cursor.metric.is_historical && !decoder->is_in_history) {
             decoder->has_history = true;
         } else {
             decoder->has_quality |= quality_of(decoder, &cursor.metric) != SPARKPLUG_GOOD_QUALITY;
-            writer_add_key(decoder->out, cursor.metric.name);
-            write_value(decoder, &cursor);
+            write_metric(decoder, &cursor, extent);
         }
     }
     writer_add(decoder->out, "}");
@@ -225,7 +246,7 @@ static void write_history(struct decoder *decoder, const struct cursor *parent) 
     for (struct cursor cursor = enter(decoder, parent); advance(decoder, &cursor);) {
         if (cursor.metric.is_historical) {
             open_entry(decoder->out, &cursor, &cursor.metric);
-            write_value(decoder, &cursor);
+            write_value(decoder, &cursor, SF_EXTENT_WHOLE);
             for (unsigned i = 0; i <= cursor.depth; i++) {
                 writer_add(decoder->out, "}");
             }
@@ -260,14 +281,24 @@ static void write_header(struct decoder *decoder) {
     }
 }
 
+/* Only "metrics" is ever written in part, and not that of a command, whose values have further checks. */
+static enum sf_extent extent_of_metrics(const struct decoder *decoder) {
+    const struct sf_choice *choice = decoder->out->choice;
+    if (decoder->is_command || sf_choice_extent(choice, SF_CHOICE_ROOT) == SF_EXTENT_WHOLE) {
+        return SF_EXTENT_WHOLE;
+    }
+    return sf_choice_extent(choice, sf_choice_hash((struct sf_text){"metrics", strlen("metrics")}));
+}
+
 void sparkplug_write_json(struct json_writer *out, const struct sparkplug_message *message,
                           const struct alias_table *table) {
     struct decoder decoder = {out, message, table, .is_command = message->topic.verb == SPARKPLUG_CMD,
                               .is_node_death = sparkplug_is_node_death(&message->topic)};
+    const size_t capacity = out->capacity;
     writer_add(out, "{");
     write_header(&decoder);
     writer_next(out, "\"metrics\":");
-    write_metrics(&decoder, NULL);
+    write_metrics(&decoder, NULL, extent_of_metrics(&decoder));
     if (decoder.has_quality) {
         writer_next(out, "\"quality\":");
         (void)write_quality(&decoder, NULL);
@@ -281,6 +312,7 @@ void sparkplug_write_json(struct json_writer *out, const struct sparkplug_messag
     writer_next(out, "\"count\":");
     writer_add_unsigned(out, decoder.count);
     writer_add(out, "}");
+    out->capacity = capacity;
     if (decoder.is_command) {
         sparkplug_refuse_hidden_parts(message->payload, &out->fault);
     }

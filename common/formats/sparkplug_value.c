@@ -258,3 +258,35 @@ void sparkplug_write_value(struct json_writer *out, const struct pb_field *value
         writer_add(out, "null");
     }
 }
+
+/* ---- values that no filter reads ---- */
+
+uint64_t sparkplug_most_value_bytes(const struct pb_field *value, enum sparkplug_type type) {
+    uint64_t n_elements = 0;
+    switch (value->number) {
+    case VALUE_STRING:
+        return writer_most_string_bytes(value->content);
+    case VALUE_FLOAT:
+    case VALUE_DOUBLE:
+    case VALUE_BOOLEAN:
+        break;
+    case VALUE_INT:
+    case VALUE_LONG:
+        if (!is_integer(type)) {
+            return 0;
+        }
+        break;
+    case VALUE_BYTES:
+        if (types[type].field != VALUE_BYTES) {
+            const size_t width = is_array(type) ? types[type - TYPE_FIRST_ARRAY + TYPE_INT8].bytes : 0;
+            if (width == 0 || value->content.bytes % width != 0) {
+                return 0;
+            }
+            n_elements = value->content.bytes / width;
+        }
+        break;
+    default:
+        return 0;
+    }
+    return 2 * (uint64_t)value->content.bytes + (1 + n_elements) * REAL_EXTRA_BYTES;
+}

@@ -27,7 +27,10 @@ struct sf_interned {
     uint32_t hash;
     uint32_t n_references;
     uint32_t scope;
-    uint32_t next_free; /* of a free id */
+    union {
+        uint32_t next_free; /* of a free id */
+        bool is_marked;     /* for the caller; false at first */
+    };
 };
 
 /* An entry is in the first free bucket from its hash on. */

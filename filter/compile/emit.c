@@ -91,7 +91,9 @@ uint32_t sf_emit_field(struct sf_emitter *emitter, const struct sf_field *field)
         return sf_fields_find(emitter->fields, field);
     }
     if (field->argument != NULL) {
-        (void)sf_emit_field(emitter, field->argument);
+        struct sf_field argument = *field->argument;
+        argument.is_only_list = field->source == SF_SOURCE_ELEMENTS;
+        (void)sf_emit_field(emitter, &argument);
     }
     reserve_slot(emitter);
     if (emitter->status != SF_OK) {

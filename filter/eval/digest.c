@@ -120,6 +120,7 @@ static int compare_places(const void *a, const void *b) {
 
 uint64_t sf_digest_values(struct sf_message *message, const uint64_t key[2],
                           const uint32_t *ignored, size_t n_ignored) {
+    message = sf_message_whole(message);
     const char *places[2 * SF_MAX_OPTION_FIELDS + 1];
     size_t n = 0;
     for (size_t i = 0; i < n_ignored; i++) {
@@ -154,7 +155,8 @@ static const char *add_paths(struct digest *digest, const char *at, uint64_t pat
     return item.at;
 }
 
-uint64_t sf_digest_shape(const struct sf_message *message, const uint64_t key[2]) {
+uint64_t sf_digest_shape(struct sf_message *message, const uint64_t key[2]) {
+    message = sf_message_whole(message);
     struct digest digest;
     digest_init(&digest, &message->json, key);
     (void)add_paths(&digest, sf_json_skip_space(message->json.text), 0);

@@ -27,8 +27,8 @@ void sf_path_test_close(struct sf_path_test *test) {
     sf_schema_free(test->schema);
 }
 
-bool sf_notes_has_path(struct sf_arena *arena, const struct sf_message *message,
-                       struct sf_text path) {
+bool sf_notes_has_path(struct sf_arena *arena, struct sf_message *message, struct sf_text path) {
+    message = sf_message_whole(message);
     const struct sf_text payload = {message->json.text, message->json.bytes};
     struct sf_buffer text = {.arena = arena};
     struct sf_path_test test = {0};

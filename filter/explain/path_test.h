@@ -22,7 +22,6 @@ bool sf_path_test_open(struct sf_text payload, struct sf_buffer *path, struct sf
 void sf_path_test_close(struct sf_path_test *test);
 
 /* Whether a payload that was read as JSON has a value at a path, which no filter needs to read. */
-bool sf_notes_has_path(struct sf_arena *arena, const struct sf_message *message,
-                       struct sf_text path);
+bool sf_notes_has_path(struct sf_arena *arena, struct sf_message *message, struct sf_text path);
 
 #endif

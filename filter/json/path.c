@@ -184,6 +184,30 @@ struct sf_text sf_path_take_step(struct sf_text *path, char *copy) {
     return (struct sf_text){copy, bytes};
 }
 
+void sf_path_count(struct sf_text path, struct sf_choice *choice, int change) {
+    if (path.data[0] == '[' && !sf_is_selector_start(path.data[1])) {
+        return; /* an excerpt is an object, so the path finds nothing */
+    }
+    uint32_t last_name = SF_CHOICE_ROOT;
+    bool is_in_element = false;
+    while (path.bytes > 0) {
+        const struct sf_step step = sf_path_next(&path);
+        const bool is_name = step.type == SF_STEP_NAME || step.type == SF_STEP_QUOTED;
+        if (is_name) {
+            choice->n_paths[last_name][SF_EXTENT_CHOSEN] += (uint32_t)change;
+            last_name = sf_choice_hash(step.name);
+        } else if (is_in_element) {
+            break; /* an element has no name that could be counted, so all of its container is read */
+        } else if (step.type == SF_STEP_SELECTOR) {
+            choice->n_paths[last_name][SF_EXTENT_SEARCHED] += (uint32_t)change;
+            choice->n_paths[sf_choice_hash(step.name)][SF_EXTENT_WHOLE] += (uint32_t)change;
+        }
+        is_in_element = !is_name;
+    }
+    choice->n_paths[last_name][SF_EXTENT_WHOLE] += (uint32_t)change;
+    choice->changes++;
+}
+
 /* ---- tree ------------------------------------------------------------------------------------------------------- */
 
 void sf_paths_init(struct sf_paths *paths, const uint64_t key[2]) {

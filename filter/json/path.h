@@ -9,6 +9,7 @@
 #define SUBFILTER_PATH_H
 
 #include "filter/base/buffer.h"
+#include "filter/base/choice.h"
 #include "filter/base/intern.h"
 
 #define SF_PAYLOAD   "$payload"
@@ -73,6 +74,9 @@ size_t sf_path_elements_start(struct sf_text path);
 
 /* A path up to the end of its last [*]; empty: there is none. */
 struct sf_text sf_path_to_element(struct sf_text path);
+
+/* Add a path to a choice if `change` is 1, or remove it if that is -1. */
+void sf_path_count(struct sf_text path, struct sf_choice *choice, int change);
 
 /* ---- tree ------------------------------------------------------------------------------------------------------- */
 

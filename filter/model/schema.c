@@ -41,6 +41,10 @@ void sf_schema_set_max_payload_bytes(struct sf_schema *schema, size_t bytes) {
     schema->max_payload_bytes = bytes < SF_ABSENT ? bytes : SF_ABSENT - 1;
 }
 
+void sf_schema_set_choice(struct sf_schema *schema, struct sf_choice *choice) {
+    sf_fields_set_choice(&schema->fields, choice);
+}
+
 bool sf_schema_reads_payload(const struct sf_schema *schema) {
     return sf_fields_have_payload(&schema->fields);
 }

@@ -123,6 +123,7 @@ void message_lend_payload(struct message *message, const struct mosquitto_evt_ac
 }
 
 bool message_init(struct message *message, struct sf_schema *schema) {
+    decoding_add_schema(schema);
     *message = (struct message){.bound = sf_message_new(schema)};
     return message->bound != NULL;
 }
