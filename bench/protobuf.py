@@ -107,6 +107,9 @@ class Load:
     n_entries: int = 1
     n: int = 3
     is_read: bool = True  # whether the filter finds the battery
+    filter: str = (
+        'sql:.battery < 20 OR .extra = 0 OR .metrics = 0'  # it names the large parts, so that they are written
+    )
 
     def cost(self, mosquitto: str, plugin: str) -> float:
         """Instructions for each message. The filter lets only the first one through."""
@@ -119,7 +122,7 @@ class Load:
             entry = {'format': 'protobuf', 'schema': schema.name, 'message': 'fleet.Report'}
             formats = [{'topic': f'fleet/+/up{i}', **entry} for i in range(self.n_entries)]
             config = sparkplug.FORMATS if self.topic.startswith('spB') else {'formats': formats}
-            broker = CountedMosquitto(stack, [mosquitto], plugin, [[f'{self.topic}?.battery<20']], config)
+            broker = CountedMosquitto(stack, [mosquitto], plugin, [[f'{self.topic}?{self.filter}']], config)
             # Until an entry has had a message, the watch for idle entries looks for it.
             broker.publish([publication(f'fleet/other/up{i}', b'') for i in range(self.n_entries)] + messages[:1])
             instructions = broker.publish(messages[1:])
@@ -127,7 +130,7 @@ class Load:
         return instructions
 
 
-TYPICAL = partial(Load, n=1000)
+TYPICAL = partial(Load, n=1000, filter='.battery<20')
 UNREAD = partial(Load, is_read=False)
 ARRAYS = 'spBv1.0/plant/DDATA/gw1/press1'
 COSTLIEST = {

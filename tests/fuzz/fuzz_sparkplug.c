@@ -2,10 +2,12 @@
  *
  * Fuzz target: Sparkplug B messages, separated by "~~". The first byte of each chooses its topic, flags and publisher.
  * What is decoded must be JSON for jansson, and an earlier message must keep its meaning or lose it, whatever births
- * follow. */
+ * follow. Excerpts must agree with the whole JSON. */
 #include "common/formats/formats.h"
 #include "common/formats/protobuf.h"
+#include "common/formats/sparkplug_json.h"
 #include "filter/base/utf8.h"
+#include "tests/fuzz/excerpts.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <jansson.h>
@@ -41,6 +43,16 @@ static bool is_json(struct sf_text text) {
     return is_good;
 }
 
+static void decode(struct json_writer *out, const void *user) {
+    const struct format_input *input = user;
+    const struct birth *birth = formats_present_birth(input);
+    struct sparkplug_message message = {.payload = input->payload};
+    if (!sparkplug_read_topic(input->topic, &message.topic)) {
+        abort();
+    }
+    sparkplug_write_json(out, &message, birth == NULL ? NULL : birth->table);
+}
+
 static void arrive(struct formats *formats, struct sf_text text, struct arrived *message) {
     const uint8_t choice = (uint8_t)*pb_take(&text, 1).data;
     const char *topic = topics[choice % RETAIN];
@@ -69,6 +81,9 @@ static void arrive(struct formats *formats, struct sf_text text, struct arrived 
         fuzz_fault("the result is neither JSON nor a reason", text.data, text.bytes);
     }
     message->json = reason == NULL ? strndup(json.data, json.bytes) : NULL;
+    if (formats_cover(&message->input)) {
+        excerpts_check(message->input.payload, decode, &message->input);
+    }
 }
 
 static void leave(struct arrived *message) {

@@ -3,6 +3,7 @@
 
 #include "common/formats/proto_json.h"
 #include "filter/base/utf8.h"
+#include "tests/fuzz/excerpts.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <jansson.h>
@@ -40,6 +41,17 @@ static bool is_json(const struct json_writer *out) {
     return is_good;
 }
 
+struct input {
+    const struct proto_schema *schema;
+    struct sf_text payload;
+    void *scratch;
+};
+
+static void decode(struct json_writer *out, const void *user) {
+    const struct input *input = user;
+    proto_write_json(out, input->schema, input->payload, input->scratch);
+}
+
 /* Each buffer is a block of its own, so that the sanitizers see its end. */
 void proto_world_decode(const struct proto_schema *schema, struct sf_text payload) {
     struct json_writer out = {.text = malloc(MAX_JSON_BYTES), .capacity = MAX_JSON_BYTES};
@@ -53,9 +65,7 @@ void proto_world_decode(const struct proto_schema *schema, struct sf_text payloa
                          : !is_json(&out)) {
         fuzz_fault("the result is neither JSON nor a reason", payload.data, payload.bytes);
     }
-    if (out.capacity != MAX_JSON_BYTES) {
-        fuzz_fault("the next message would have less room", payload.data, payload.bytes);
-    }
+    excerpts_check(payload, decode, &(struct input){schema, payload, scratch});
     free(scratch);
     free(out.text);
 }

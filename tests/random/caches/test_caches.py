@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import signal
 from collections import Counter
 
@@ -17,11 +18,13 @@ import pytest
 from connection import Connection
 from process import Broker
 from proto_wire import compiled
+from readers import Readers
 from steps import CLIENTS, MAX_PAYLOAD_BYTES, TOPICS, History
 
 IS_LONG = bool(os.environ.get('TEST_LONG'))
 SEED = int(os.environ.get('TEST_SEED', random.randrange(10**9) if IS_LONG else 1))
 N_HISTORIES, N_STEPS = 300 if IS_LONG else 16, 250
+TIMED_NOTES = re.compile(b'no message has matched|nothing has come')  # their moment depends on the number of TICKs
 SETTINGS = f'''
 plugin_opt_config_file {{folder}}/config.json
 plugin_opt_retained filter
@@ -36,7 +39,7 @@ class Site:
 
     def __init__(self, plugin):
         self.broker = Broker(f'global_plugin {plugin}' + SETTINGS, 'mosquitto.db')
-        self.broker.write('acl', 'pattern readwrite #\npattern write $CONTROL/#\n')
+        self.broker.write('acl', 'pattern readwrite #\npattern write $CONTROL/#\npattern read $SYS/#\n')
         self.device = None
         self.clients = {}
 
@@ -66,7 +69,7 @@ class Site:
             return self.take(name)
         messages = self.clients[name].take(set())
         self.clients[name].ping()
-        return messages
+        return [message for message in messages if not TIMED_NOTES.search(message.payload)]
 
     def let_the_broker_work(self):
         for _ in range(4):  # each is a turn of its loop
@@ -113,6 +116,13 @@ class Site:
         else:
             self.clients[name] = self.connect(name)
 
+    def replace(self, name, texts):
+        """A client ends its session. It begins a new one with these subscriptions, and reads its notes."""
+        self.clients[name].disconnect(expiry_s=0)
+        self.clients[name] = self.connect(name)
+        for text in f'$SYS/broker/subscription-filter/notes/{name}', *texts:
+            self.subscribe(name, text, 1)
+
     def wait(self, ms):
         self.broker.pass_time(ms)
 
@@ -142,13 +152,14 @@ def describe(surplus, missing):
 
 @pytest.mark.history
 @pytest.mark.parametrize('seed', range(SEED, SEED + N_HISTORIES))
-def test_caches_change_no_delivery(seed):
+@pytest.mark.parametrize('history', [History, Readers])
+def test_caches_change_no_delivery(history, seed):
     n_copies = 0
     with (
         contextlib.closing(Site(os.environ['TEST_PLUGIN'])) as cached,
         contextlib.closing(Site(os.environ['TEST_WITHOUT_CACHES'])) as uncached,
     ):
-        for number, step in enumerate(History(seed).steps(N_STEPS)):
+        for number, step in enumerate(history(seed).steps(N_STEPS)):
             copies, right = cached.play(step), uncached.play(step)
             assert copies == right, f'step {number}, {step!r:.300}: {describe(copies - right, right - copies)}'
             n_copies += copies.total()

@@ -1,0 +1,194 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What filters on Protobuf and Sparkplug payloads of kilobytes cost the broker. The exit status is 1 if a row is above its limit.
+
+json    CPU time for a message that is held back, beside the same message as JSON. Floods of both take turns, and the
+        median of the rounds' ratios counts. Another client has get:., except: and a selector on other topics.
+steady  instructions beside another build (--old), for loads that gain little or nothing from excerpts
+"""
+
+import argparse
+import shutil
+import statistics
+import struct
+import sys
+import tempfile
+from collections.abc import Callable
+from contextlib import ExitStack
+from functools import partial
+from random import Random
+from typing import NamedTuple
+
+from lib.rig import PUBLISH, CountedMosquitto, Mosquitto, prepare, publication, skip, text
+from protobuf import double
+
+from proto_wire import compiled, f  # rig has put tests/support on the path
+
+SCHEMA = '''
+syntax = "proto3";
+package b;
+enum Status { INCOMING = 0; STOPPED = 1; IN_TRANSIT = 2; }
+message Position { float latitude = 1; float longitude = 2; float bearing = 3; float speed = 4; }
+message Trip { string trip_id = 1; string route_id = 2; string start_date = 3; }
+message Vehicle { string id = 1; Trip trip = 2; Position position = 3; uint64 timestamp = 4; Status status = 5; uint32 load = 6; }
+message M { uint32 level = 1; string source = 2; repeated Vehicle vehicles = 3; repeated float samples = 4; }
+'''
+NODE = 'spBv1.0/g/NDATA/a'
+NOW_S = 1767225600
+MATCHING = 99  # the value in a message that the filters of ROWS deliver
+STEADY_LIMIT = 1.3
+
+
+def vehicle(r: Random, load: int) -> bytes:
+    trip = f(1, b'trip-%d' % r.randrange(10**7)) + f(2, b'R%d' % r.randrange(99)) + f(3, b'20260101')
+    position = b''.join(f(number, r.uniform(1, 90)) for number in range(1, 5))
+    return f(1, b'bus-%d' % r.randrange(9999)) + f(2, trip) + f(3, position) + f(4, NOW_S) + f(5, 2) + f(6, load)
+
+
+def fleet(value: int, n: int = 28) -> bytes:
+    r = Random(value)
+    return f(1, value) + f(2, b'depot') + b''.join(f(3, vehicle(r, load)) for load in [1] * (n - 1) + [value])
+
+
+def floats(value: int) -> bytes:
+    r = Random(value)
+    return f(1, value) + f(4, struct.pack('<500f', *(r.uniform(-9, 9) for _ in range(500))))
+
+
+def doubles(value: int, is_birth: bool = False) -> bytes:
+    r = Random(value)
+    payload = f(1, 1000 * NOW_S)
+    for alias in range(100):
+        definition = f(1, b'sensor_%d' % alias) + f(4, 10) if is_birth else b''
+        payload += f(2, definition + f(2, alias) + f(3, 1000 * NOW_S) + double(13, value + r.random()))
+    return payload + f(3, 1)
+
+
+class Load(NamedTuple):
+    filter: str
+    make: Callable[[int], bytes] = fleet
+    topic: str = 'pb/a'
+
+
+# Each load, and the limit for its ratio to JSON.
+ROWS = {
+    'one-field': (Load('.level>50'), 1.25),
+    'elements': (Load('.vehicles[*].load>50'), 1.4),
+    'floats': (Load('.level>50', floats), 0.9),
+    'sparkplug': (Load('.metrics.sensor_7>50', doubles, NODE), 3.4),
+}
+WHOLE_LIST = "sql:.vehicles CONTAINS 'bus'"
+MOST_METRICS = 'sql:' + ' OR '.join(f'.metrics.sensor_{i}>0' for i in range(99))
+STEADY = {
+    '2 bytes': Load('.level>50', partial(f, 1)),
+    '2 bytes, get:.': Load('get:.&.level>0', partial(f, 1)),
+    'get:.': Load('get:.'),
+    'get:. after [*]': Load('get:.&.vehicles[*].load>0'),
+    'get:. after a whole list': Load('get:.&' + WHOLE_LIST),
+    'the same among small messages': Load('get:.&' + WHOLE_LIST, lambda v: fleet(v) if v % 8 == 1 else f(1, v)),
+    'except: a list': Load('changed&except:.vehicles&.level>0'),
+    'damaged at the end': Load('.level>50', lambda value: fleet(value) + f(3, b'\x08')),
+    'damaged after a whole list': Load(WHOLE_LIST, lambda value: fleet(value) + f(4, b'1')),
+    'near the limit': Load('.level>50', partial(fleet, n=250)),
+    'beyond the limit': Load(WHOLE_LIST, partial(fleet, n=400)),
+    '99 of 100 metrics': Load(MOST_METRICS, doubles, NODE),
+    'get:. after 99 metrics': Load('get:.&' + MOST_METRICS, doubles, NODE),
+}
+
+
+def start(stack: ExitStack, kind: type[Mosquitto], mosquitto: str, plugin: str) -> Mosquitto:
+    if shutil.which('protoc') is None:
+        skip('protoc is not installed')
+    schema = stack.enter_context(tempfile.NamedTemporaryFile(buffering=0))
+    schema.write(compiled(SCHEMA))
+    formats = [
+        {'topic': 'pb/#', 'format': 'protobuf', 'schema': schema.name, 'message': 'b.M'},
+        {'topic': 'spBv1.0/#', 'format': 'sparkplug'},
+    ]
+    broker = kind(stack, [mosquitto], plugin, config={'formats': formats})
+    broker.connect('bystander', ['pb/z?get:.', 'json/z?changed&except:.time', 'senml?[n:t].v>1'])
+    broker.publish([publication(NODE.replace('DATA', 'BIRTH'), doubles(1, is_birth=True))])
+    return broker
+
+
+# ---- beside JSON ----
+
+
+def as_json(broker: Mosquitto, topic: str, payloads: list[bytes]) -> list[bytes]:
+    reader = broker.connect('reader', [topic + '?get:.'])
+    broker.publish([publication(topic, payload) for payload in payloads])
+    texts = [reader.receive(PUBLISH).removeprefix(text(topic) + b'\0') for _ in payloads]
+    reader.close()
+    return texts
+
+
+def time_flood(broker: Mosquitto, topic: str, payloads: list[bytes]) -> float:
+    *held_back, delivered = (publication(topic, payload) for payload in payloads)
+    cost = broker.publish(held_back * 20 + [delivered])
+    broker.expect(1)
+    return cost
+
+
+def beside_json(arguments: argparse.Namespace) -> bool:
+    holds = True
+    with ExitStack() as stack:
+        broker = start(stack, Mosquitto, arguments.mosquitto, arguments.plugin)
+        for name, (load, limit) in ROWS.items():
+            payloads = [load.make(value) for value in (*range(1, 21), MATCHING)]
+            floods = {load.topic: payloads, 'json/a': as_json(broker, load.topic, payloads)}
+            broker.add_subscribers([[f'{topic}?{load.filter}' for topic in floods]])
+            n_rounds = 1 if arguments.smoke else 21
+            rounds = [[time_flood(broker, *flood) for flood in floods.items()] for _ in range(n_rounds)]
+            broker.close_subscribers()
+            us = statistics.median(binary for binary, _ in rounds)
+            ratio = statistics.median(binary / json for binary, json in rounds)
+            print(f'{name:10} {len(payloads[0])} bytes {us:5.1f} µs, {ratio:.2f} times JSON; the limit is {limit}')
+            holds &= ratio <= limit
+    return holds
+
+
+# ---- instructions ----
+
+
+def count_loads(mosquitto: str, plugin: str, loads: dict[str, Load], n: int) -> dict[str, float]:
+    """In the whole broker, for each of n messages. Each Protobuf load has its own topic, so that none affects the next."""
+    counted = {}
+    with ExitStack() as stack:
+        broker = start(stack, CountedMosquitto, mosquitto, plugin)
+        for number, (name, load) in enumerate(loads.items()):
+            topic = NODE if load.topic == NODE else f'pb/{number}'
+            messages = [publication(topic, load.make(value)) for value in range(1, n + 1)]
+            broker.add_subscribers([[f'{topic}?{load.filter}']])
+            broker.publish([publication(topic, load.make(MATCHING)), *messages[:8]])
+            counted[name] = broker.publish(messages)
+            broker.close_subscribers()
+    return counted
+
+
+def count(mosquitto: str, plugin: str) -> dict[str, float]:
+    """For budget.py."""
+    loads = {f'binary/{name}': load for name, (load, _) in ROWS.items()}
+    loads['binary/twice'] = STEADY['get:. after a whole list']
+    return count_loads(mosquitto, plugin, loads, 48)
+
+
+def steady(arguments: argparse.Namespace) -> bool:
+    if not arguments.old:
+        print('steady is left out, because it needs --old')
+        return True
+    old, new = (count_loads(arguments.mosquitto, plugin, STEADY, 32) for plugin in (arguments.old, arguments.plugin))
+    for name in STEADY:
+        print(f'{name:30} {new[name]:8.0f} instructions, {new[name] / old[name]:.2f} times the old build')
+    return all(new[name] <= STEADY_LIMIT * old[name] for name in STEADY)
+
+
+def main() -> None:
+    parts = {'json': beside_json, 'steady': steady}
+    arguments = prepare(__doc__, list(parts), paths={'old': 'the plugin of version 1.15.0, which writes all fields'})
+    failures = [name for name in arguments.names if not parts[name](arguments)]
+    if failures and not arguments.smoke:
+        sys.exit('beyond the limit: ' + ', '.join(failures))
+
+
+if __name__ == '__main__':
+    main()
