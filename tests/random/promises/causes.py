@@ -119,6 +119,20 @@ def is_corrected_through_overlap(stream: Stream, copy: Copy) -> bool:
     return newest > copy.offer.number and any(c.place > copy.place and c.time == copy.time for c in corrections)
 
 
+def repeats_standing_alarm(stream: Stream, copy: Copy) -> bool:
+    """Beside a second subscription, a crash repeats an alarm with a prefix. Its repeats with QoS 0 have not replaced it."""
+    earlier = [c for c in stream.copies if c.place < copy.place]
+    newer = [c for c in earlier if c.offer.number > copy.offer.number]
+    if not (newer and stream.job.has_prefix and stream.job.kind == 'becomes' and len(stream.subscription.session) > 1):
+        return False
+    numbers = {c.offer.number for c in (copy, *newer)}
+    return (
+        all(c.qos == 0 for c in newer)
+        and bool(stream.during(newer[-1].time, copy.time, Fault.KILL))
+        and any(numbers <= {o.number for o in episode.offers} for episode in Reading(stream, set()).episodes)
+    )
+
+
 def follows_retained_press(stream: Stream, changes: list[Offer], new: Copy) -> bool:
     """A retained press makes a deferred change due. Before the change is sent, `new` replaces it in the same burst."""
     presses = [

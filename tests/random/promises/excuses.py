@@ -2,8 +2,8 @@
 """Where the judge does not demand a promise, and the cases that its histories avoid.
 
 Each excuse has a fixed history that needs it, and a cap on its uses in the random histories of the ordinary run. Other runs multiply that cap
-by their number of seeds, but at least by four. They take `per_seed` in place of the cap if it is set. For every 25 seeds, they leave out one
-history, beginning with the one that uses the excuse most.
+by their number of seeds, but at least by four. They take `per_seed` in place of the cap if it is set. One history counts at most the cap of
+one seed.
 
 A new excuse also needs its row in docs/edge-cases.md or tests/rare-cases.md, and tests in forgeries.py. An excuse for order accepts no loss.
 Repeats and swaps after a fault need no new excuse: the judge only caps them, as REPEAT and SWAP.
@@ -175,6 +175,10 @@ EXCUSES = {
             window=1,
         ),
     ),
+    # With a prefix and a second subscription, a crash repeats a standing alarm after its repeats with QoS 0.
+    'alarm-after-reminder': Excuse(
+        3, client([jobs.REMINDS, jobs.PLAIN], LEAVE, report(32, qos=0), ('recover',), KILL, qos=1).prefixed()
+    ),
     # In a burst of retained messages, a press makes a change due, and a message with the old value replaces it.
     'retained-burst-repeat': Excuse(
         3,
@@ -307,7 +311,7 @@ EXCUSES = {
 
 # With --prefixes, these caps for each seed replace those above. More clients have several subscriptions then, each with its own
 # replays, and a crash repeats all queued alarms.
-CAPS_WITH_PREFIXES = {'old-alarm-in-overlap': 40, 'waiting-retained': 15, 'guessed-prefix': 50}
+CAPS_WITH_PREFIXES = {'old-alarm-in-overlap': 40, 'waiting-retained': 15, 'guessed-prefix': 50, REPEAT: 250}
 
 # More histories in which a fault causes a repeat or a swap.
 AFTER_FAULTS = {

@@ -93,6 +93,7 @@ FORGERIES: dict[str, list[tuple[Forgery, str, int]]] = {
         (lose(5, subscription=1), OLDER, 3),
         (lose(5), NO_ALARM, 5),
     ],
+    'alarm-after-reminder': [(without(Fault.KILL), OLDER, 1), (alter(2, qos=1), OLDER, 1)],
     'retained-burst-repeat': [
         (alter(3, retain=False), 'repeated', 4),
         (lose(3), 'repeated', 4),

@@ -163,7 +163,7 @@ def needless_excuses(name: str, used: Counter[str]) -> list[str]:
 
 
 def keeps_caps(of_histories: list[Counter[str]], seeds: set[int], has_prefixes: bool) -> bool:
-    """Long runs leave out the histories that use an excuse most: one restart can hit a burst of any size, and each message is a use."""
+    """With other seeds, a history counts at most the cap of one seed: one restart can hit a burst of any size, and each message is a use."""
     is_ordinary = seeds == ORDINARY_SEEDS and not has_prefixes
     per_seed = {name: excuse.per_seed or excuse.cap for name, excuse in EXCUSES.items()}
     per_seed |= CAPS_WITH_PREFIXES if has_prefixes else {}
@@ -172,7 +172,8 @@ def keeps_caps(of_histories: list[Counter[str]], seeds: set[int], has_prefixes: 
         for name, excuse in EXCUSES.items()
     }
     uses = {
-        name: sum(sorted((each[name] for each in of_histories), reverse=True)[len(seeds) // 25 :]) for name in EXCUSES
+        name: sum(each[name] if is_ordinary else min(each[name], per_seed[name]) for each in of_histories)
+        for name in EXCUSES
     }
     print('# uses of excuses in the random histories, and their caps:')
     for name, cap in caps.items():

@@ -8,15 +8,11 @@ is gone too. If it fails otherwise, either the plugin has a new fault, or the se
 import os
 from dataclasses import replace
 
-import pytest
-
 import interruptions
 import jobs
 import judge
-import plant
-from excuses import ALL_CHANGES, KILL, LEAVE, RESTART, WAIT, client, report
+from excuses import KILL, LEAVE, RESTART, WAIT, client, report
 from history import random_history
-from record import Fault
 
 PLUGIN = os.environ['TEST_PLUGIN']
 
@@ -168,129 +164,6 @@ def test_a_second_alarm_that_waits_follows_another_device_after_a_crash():
     assert [copy.offer.number for copy in record.subscriptions[0].copies][:3] == [1, 4, 3]
 
 
-def test_a_message_that_is_held_back_removes_the_mark_of_another_topic():
-    """Shrunk from `clients --seed 8812040`. With per:$topic[0], d/3 shares the state of d/5, although the filter holds it back.
-
-    So its message removes the mark alarm_ended, as docs/options.md says. The judge still demands the mark, because
-    jobs.gateways gives d/3 a key of its own. `absences --seed 854175750` fails for the same reason.
-    """
-
-    def breaches_with(*last_steps):
-        alarm_and_end = report(1, topic='d/5'), ('wait', 13_500), report(2, topic='d/5')
-        history = client([jobs.SILENT_GATEWAYS, ALL_CHANGES], LEAVE, *alarm_and_end, *last_steps)
-        return [(each.what, each.offer.number) for each in judge.judge(history, PLUGIN)[1]]
-
-    assert breaches_with() == []
-    assert breaches_with(report(3, topic='d/3')) == [('an ended alarm follows the recovery without a mark', 1)]
-
-
-@pytest.mark.skipif(not plant.has_encoder(), reason='scripts/setup has not installed sparkplug-payload')
-def test_the_judge_takes_a_members_queued_message_for_a_leftover():
-    """This is the judge's fault: 215 arrives, and 216 only repeats its value.
-
-    215 is queued for an absent member of a group, through two restarts. Between them, the other member gets the newer 233. The judge
-    assumes that the queue may have been full, so World.is_left_over takes 215 for a leftover of persist-sqlite (docs/broker.md, F69).
-    The copy is left out of the record, and then seems lost.
-    """
-    history = plant.random_history('plant-faults', 591285049, 'sqlite', True, 60)
-    record, breaches = judge.judge(history, PLUGIN)
-    assert [(each.what, each.stream.subscription.name, each.offer.number) for each in breaches] == [
-        ('a value does not arrive', 'group', 216),
-        ('a value does not arrive', 'group', 215),
-    ]
-    stream, offer = breaches[1].stream, breaches[1].offer
-    assert ('leftovers-return', (stream.subscription, 215)) in record.excuses.uses
-    assert not stream.during(offer.time, offer.time, Fault.DROPPED, Fault.TRUNCATED)
-
-
-def test_a_crash_repeats_an_alarm_with_a_prefix_after_its_reminder():
-    """Shrunk from `--prefixes absences --seed 723874572`. The edge case is "The broker crashes while an alarm stands".
-
-    The plugin keeps alarm 1 although the broker has saved, because the client has a second subscription. The reminder 2 does not
-    replace it, because that has QoS 0, and may have been dropped. The judge accepts an older alarm only if the newest follows.
-    """
-    steps = LEAVE, report(32, qos=0), ('recover',), KILL
-    record, breaches = judge.judge(client([jobs.REMINDS, jobs.PLAIN], *steps, qos=1).prefixed(), PLUGIN)
-    assert [(each.what, each.offer.number) for each in breaches] == [('an older message follows a newer one', 1)]
-    assert [copy.offer.number for copy in record.subscriptions[0].copies] == [1, 2, 1, 3]
-
-
-def test_a_first_prefix_meets_a_retained_message_in_the_queue():
-    """Shrunk from `--prefixes absences --seed 723874574`. tests/rare-cases.md has this as "A client gets its first prefix".
-
-    The plain subscription's copy of 2 is still queued when the prefix comes. The two copies swap their Subscription Identifiers, by
-    which the judge goes. Each callback gets the right payload once.
-    """
-    retained = report(28, topic='d/3', retain=True), report(30, retain=True)
-    history = client([jobs.PLAIN, jobs.CHANGED_VALUE], *retained, ('new_session', 'client'), qos=1, window=1)
-    record, breaches = judge.judge(history.prefixed(), PLUGIN)
-    assert [(each.what, each.offer.number) for each in breaches] == [('a copy has the wrong prefix', 2)] * 2
-    plain, prefixed = record.subscriptions[2:]
-    assert [(s.copies[1].offer.number, s.copies[1].prefix) for s in (plain, prefixed)] == [
-        (2, prefixed.job.prefix),
-        (2, ''),
-    ]
-
-
-@pytest.mark.skipif(not plant.has_encoder(), reason='scripts/setup has not installed sparkplug-payload')
-def test_a_sparkplug_alarm_misses_its_callback_after_a_restart_and_a_crash():
-    """The edge case is "The broker crashes while Sparkplug data is queued". In seed 723874581, it hits a share group.
-
-    The plugin has lost the birth, so the filter cannot hold, and the copy gets no prefix. The alarm is not repeated.
-    """
-    history = plant.random_history('plant-faults', 723874585, 'sqlite', True, 60)
-    _, breaches = judge.judge(history.prefixed(), PLUGIN)
-    assert [(each.what, each.stream.subscription.name, each.offer.number) for each in breaches] == [
-        ('a standing alarm does not reach its callback', 'client7', 527)
-    ]
-
-
-def test_a_partial_alarm_loses_its_prefix_in_a_crash():
-    """Shrunk from `--prefixes recommended --seed 723874599`. The edge case is "while a `partial` alarm is queued".
-
-    Message 2 lacks a field of the filter, and the crash has lost what 1 had said. If the plugin accepted such a message, another
-    subscription's copy could become a false alarm. So the copy gets no prefix, and the repeat has it.
-    """
-    steps = report(None, rssi=0), LEAVE, report(34, rssi=0), KILL
-    record, breaches = judge.judge(client([jobs.HOT_WHILE_RUNNING], *steps).prefixed(), PLUGIN)
-    assert [(each.what, each.offer.number) for each in breaches] == [('a copy has the wrong prefix', 2)]
-    subscription = record.subscriptions[0]
-    assert [(copy.offer.number, copy.prefix) for copy in subscription.copies[:2]] == [
-        (2, ''),
-        (2, subscription.job.prefix),
-    ]
-
-
-def test_a_partial_alarm_misses_its_callback_after_a_crash_and_a_restart():
-    """Shrunk from `--prefixes recommended --seed 521727854`. The edge case is the one above, but the repeat does not come.
-
-    That needs a second subscription, a report before the alarm, another device's alarm at the crash, and the restart.
-    """
-    alarm = 'publish', jobs.Message('d/1', v=31, rssi=0, qos=1), jobs.Message('d/1', v=None, rssi=1, qos=1)
-    crash = 'kill', jobs.Message('d/5', v=40, state=1, rssi=0, qos=1)
-    steps = LEAVE, report(20, id=7, rssi=1, state=1, qos=1), alarm, crash, RESTART
-    its_jobs = [
-        jobs.HOT_WHILE_RUNNING,
-        replace(jobs.STAYS, filter='becomes:10s&skip:first&.v>30', skips_first=True, topics='d/#'),
-    ]
-    record, breaches = judge.judge(client(its_jobs, *steps, qos=1).prefixed(), PLUGIN)
-    assert [(each.what, each.offer.number) for each in breaches] == [
-        ('a standing alarm does not reach its callback', 3)
-    ]
-    assert [copy.prefix for copy in record.subscriptions[0].copies if copy.offer.number == 3] == ['']
-
-
-def test_the_judge_takes_a_plain_clients_queued_messages_for_leftovers():
-    """This is the judge's fault, as with the member above: all 13 messages arrive, after a failed start and two restarts."""
-    history = random_history('everything', 563929771, 'sqlite', False, [], 60)
-    record, breaches = judge.judge(history, PLUGIN)
-    assert [(each.what, each.stream.subscription.name) for each in breaches] == [
-        ('a value does not arrive', 'plain')
-    ] * 13
-    for each in breaches:
-        assert ('leftovers-return', (each.stream.subscription, each.offer.number)) in record.excuses.uses
-
-
 def test_an_alarm_waits_behind_its_devices_alarm_on_another_topic():
     """Shrunk from `clients --seed 563929773`. The watchdog of 1 waits for the absent client, and alarm 2 of its topic waits behind it.
 
@@ -304,3 +177,12 @@ def test_an_alarm_waits_behind_its_devices_alarm_on_another_topic():
     record, breaches = judge.judge(history, PLUGIN)
     assert [(each.what, each.offer.number) for each in breaches] == [('messages of different topics are swapped', 4)]
     assert [copy.offer.number for copy in record.subscriptions[0].copies][:3] == [5, 2, 4]
+
+
+def test_a_partial_alarm_misses_its_callback_after_a_restart_and_a_crash():
+    """The edge case is "while a `partial` alarm is queued". The orderly stop takes the alarm out of the journal."""
+    steps = report(None, rssi=0), LEAVE, report(34, rssi=0), RESTART, KILL
+    _, breaches = judge.judge(client([jobs.HOT_WHILE_RUNNING, jobs.PLAIN], *steps).prefixed(), PLUGIN)
+    assert [(each.what, each.offer.number) for each in breaches] == [
+        ('a standing alarm does not reach its callback', 2)
+    ]

@@ -3,6 +3,7 @@
 
 from typing import Iterator
 
+from jobs import gateways
 from record import Copy, Fault, Offer, Record
 from stream import Breach, Stream, streams
 
@@ -32,12 +33,15 @@ def is_in_doubt(stream: Stream, alarm: Copy, proof: Offer) -> bool:
         return [o for o in offers if proof.number < o.number and o.time <= alarm.time and not o.is_replay]
 
     job = stream.job
+    # Topics that the filter holds back share the state of per:$topic[0], although they have their own streams.
+    shares_state = job.key is gateways
     return any(
         not o.message.is_readable
         for o in since_proof(stream.subscription.offers if 'per:' in job.filter else stream.offers)
     ) or any(
         o.message.topic != alarm.topic or job.kind == 'becomes' and job.truth(o.message)
-        for o in since_proof(stream.offers)
+        for o in since_proof(stream.subscription.offers if shares_state else stream.offers)
+        if job.covers(o.message.topic)
     )
 
 

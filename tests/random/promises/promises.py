@@ -71,6 +71,7 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
                 'overtaken-in-group': causes.is_overtaken_in_group(stream, copy),
                 'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy),
                 'old-alarm-in-overlap': causes.is_corrected_through_overlap(stream, copy),
+                'alarm-after-reminder': causes.repeats_standing_alarm(stream, copy),
             },
         ):
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)

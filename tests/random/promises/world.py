@@ -180,14 +180,16 @@ class World:
             have_keys = message.is_readable and other.is_readable
             return other.topic == message.topic and (not have_keys or key(other) == key(message))
 
+        is_cut = any(t.fault is Fault.TRUNCATED and t.start <= offer.time <= t.end for t in client.troubles)
         return (
             len(starts) > 1
             and any(t.fault is Fault.FULL and t.end >= offer.time and t.start <= starts[-2] for t in client.troubles)
             and (
-                not subscription.job.filter  # with a filter, the plugin may have sent it again
+                (is_cut and not subscription.job.filter)  # with a filter, the plugin may have sent it again
                 or any(
                     is_same_source(c.offer.message) and c.offer.number >= offer.number and c.time < starts[-1]
                     for c in subscription.copies
+                    if is_cut or c.client == client.name
                 )
             )
         )

@@ -73,6 +73,7 @@ class History:
         self.unanswered = []
         self.n_published = 0
         self.n_in_doubt = 0  # the messages up to this number may have met a fault
+        self.n_before_prefix = 0  # those up to this number are older than the first prefix, so a restart guesses
         self.is_recovering = False  # the queue has copies from before a crash, whose guesses can spoil later ones
         self.n_exact = self.n_guessed = self.n_counted = 0
         self.can_count = True
@@ -175,6 +176,10 @@ class History:
         may_collide = prefix and ('', topic) in self.held and {'restart', 'crash'} & set(self.log)
         assert code == options & 3 or may_collide, self.log[-1]
         if code <= 2:
+            if prefix and not any(other for other, _ in self.held):
+                self.n_before_prefix = self.n_published
+                if not self.can_count:  # a restart has ended its model, so older copies are unknown
+                    self.n_in_doubt = max(self.n_in_doubt, self.n_published)
             self.held.add((prefix, topic))
 
     def unsubscribe(self):
@@ -220,6 +225,7 @@ class History:
         if self.n_published and not any(prefix for prefix, _ in self.held):
             # The state file has no prefix then, so nothing shows that a queued copy had one.
             self.n_in_doubt, self.can_count = self.n_published, False
+        self.n_in_doubt = max(self.n_in_doubt, self.n_before_prefix)
         self.broker.start()
         self.publisher = Connection(self.broker.address, 'devices', 'device', expiry_s=0)
 

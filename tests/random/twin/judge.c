@@ -194,8 +194,7 @@ static bool came_early(int client, const struct wire_message *copy) {
     return false;
 }
 
-/* Whether the broker serves the topic filter `a` before `b`, if both match (F11 in docs/broker.md). */
-static bool comes_before(const char *a, const char *b) {
+bool comes_before(const char *a, const char *b) {
     static const char order[] = {'\0', '+', '#'}; /* any other character comes before these */
     for (; *a == *b && *a != '\0'; a++) {
         b++;
@@ -314,7 +313,8 @@ enum fate { IS_MISSING, MAY_WAIT, MAY_BE_GONE };
 
 /* persist-sqlite keeps the subscriptions of sessions that have ended, so a restart can bring them back. */
 static bool is_gone(const struct subscription *subscription, unsigned time) {
-    return subscription->gone > 0 && subscription->gone < time && !has(SQLITE);
+    return subscription->gone > 0 && subscription->gone < time &&
+           subscription->lingers_until < time && !has(SQLITE);
 }
 
 /* What can have become of a message that only one broker has delivered: on the other one it may have been another
@@ -340,8 +340,9 @@ static enum fate missing_copy(const struct token *token) {
         if (client->online && !client->deaf && client->away < message->time) {
             continue; /* it has taken whatever was for it */
         }
-        if ((client->lost >= message->time || qos_of_copy(message, member) == 0) &&
-            excuse("absent-member")) {
+        const bool is_lost =
+            client->lost >= message->time || member->lingers_until >= message->time;
+        if ((is_lost || qos_of_copy(message, member) == 0) && excuse("absent-member")) {
             return MAY_BE_GONE;
         }
         if (!client->online || client->deaf) {

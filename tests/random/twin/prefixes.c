@@ -67,7 +67,7 @@ void choose_prefix(struct subscription *subscription) {
 bool may_collide_with_restored(const struct subscription *subscription) {
     const struct subscription *plain = NULL;
     for (const struct subscription *old = &run.subscriptions[1]; old < subscription; old++) {
-        bool may_be_there = old->gone == 0 || old->gone < run.started;
+        bool may_be_there = old->gone == 0 || old->gone < run.started || old->may_be_back;
         if (is_same_topic(old, subscription) && !old->has_prefix) {
             plain = may_be_there ? old : NULL;
         }
@@ -88,6 +88,23 @@ bool has_any_prefix(int client) {
 
 /* ---- restarts -------------------------------------------------------------------------------------------------- */
 
+static unsigned last_end(const struct subscription *subscription) {
+    return subscription->gone_again > subscription->gone ? subscription->gone_again
+                                                         : subscription->gone;
+}
+
+void mark_restored(void) {
+    for (size_t i = 1; i < run.n_subscriptions && has(DATABASE); i++) {
+        struct subscription *subscription = &run.subscriptions[i];
+        subscription->may_be_back |=
+            subscription->time <= run.saved && last_end(subscription) > run.saved;
+        for (size_t k = 1; k < i && last_end(subscription) > run.saved; k++) {
+            const struct subscription *old = &run.subscriptions[k]; /* see old_subscription */
+            subscription->may_be_back |= old->may_be_back && is_same_place(old, subscription);
+        }
+    }
+}
+
 /* The excuse for a subscription that the brokers may restore differently, or NULL. */
 static const char *why_unsure(const struct subscription *subscription, bool crash) {
     bool has_others = false;
@@ -97,12 +114,13 @@ static const char *why_unsure(const struct subscription *subscription, bool cras
         const struct subscription *other = &run.subscriptions[i];
         if (is_same_topic(other, subscription)) {
             has_others |= !is_same_place(other, subscription);
-            is_unsaved |= other->time > run.saved || other->gone > run.saved;
+            is_unsaved |= other->time > run.saved || last_end(other) > run.saved;
             may_revive |= other->ended_with_session && other->gone > run.started;
         }
     }
     const unsigned since = has(SQLITE) ? run.started : run.saved;
-    if (!has_others || (subscription->gone != 0 && subscription->gone <= since)) {
+    const bool is_gone = subscription->gone != 0 && !subscription->may_be_back;
+    if (!has_others || (is_gone && last_end(subscription) <= since)) {
         return NULL;
     }
     if (has(SQLITE)) {
@@ -137,6 +155,7 @@ void end_unsure(int client) {
         }
         note(" (s%zu ends)", i);
         subscription->must_end = false;
+        subscription->may_be_back = false;
         subscription->ended_with_session = false;
         subscription->gone = ++run.time;
     }
@@ -177,6 +196,27 @@ static bool may_be_guessed(const struct wire_message *copy) {
            (run.in_doubt && excuse("prefix-in-doubt"));
 }
 
+/* See taken_for_replay in excuses.c. The copy for the unfiltered subscription is noted with the new prefix or QoS, so the
+ * other copies of this message can get a wrong prefix. */
+static bool has_met_replay(const struct wire_message *copy) {
+    const struct twin_message *message = &run.messages[copy->number];
+    const struct subscription *newer = &run.subscriptions[message->follows];
+    if (!message->retain || newer->client != run.subscriptions[copy->id].client) {
+        return false;
+    }
+    for (const struct subscription *old = &run.subscriptions[1]; old <= newer; old++) {
+        const bool is_mistaken =
+            newer->filter == NO_FILTER ||
+            (matches(newer->topic, copy->number) && comes_before(old->topic, newer->topic));
+        if (old->client == newer->client && old->filter == NO_FILTER && old->group[0] == '\0' &&
+            (old->gone == 0 || old->gone > message->time) && matches(old->topic, copy->number) &&
+            is_mistaken) {
+            return excuse("taken-for-replay");
+        }
+    }
+    return false;
+}
+
 bool may_be_own(const struct wire_message *copy) {
     const struct subscription *subscription = &run.subscriptions[copy->id];
     const struct twin_message *message = &run.messages[copy->number];
@@ -202,7 +242,7 @@ static bool collides(const struct subscription *subscription) {
 bool remove_prefix(struct wire_message *copy) {
     const struct subscription *subscription = &run.subscriptions[copy->id];
     const bool is_right = has_prefix_of(copy, subscription);
-    if (!is_right && !(satisfies_prefix(copy) && may_be_guessed(copy))) {
+    if (!is_right && !(satisfies_prefix(copy) && may_be_guessed(copy)) && !has_met_replay(copy)) {
         return false;
     }
     /* There the judge accepts copies that a filter excludes. A callback must not get one, unless it is a retained message. */

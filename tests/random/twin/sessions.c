@@ -24,6 +24,10 @@ static void forget_session(int client) {
             subscription->ended_with_session |= subscription->gone == 0;
             subscription->gone = subscription->gone == 0 ? run.time : subscription->gone;
             subscription->is_unseen = false;
+            if (subscription->may_be_back) {
+                subscription->may_be_back = false;
+                subscription->gone_again = run.time;
+            }
         }
     }
 }
@@ -314,6 +318,7 @@ void restart_brokers(bool crash) {
     }
     if (crash) {
         run.crashed = ++run.time; /* after the wills, which persist-sqlite queues while it starts */
+        mark_restored();
     }
     if (has(FORGETS)) {
         static const char *const names[] = {"@DIR@/filters", "@DIR@/filters", "@DIR@/others",

@@ -299,6 +299,12 @@ static void finish_subscribe(struct move *move) {
         subscription->client = NOBODY;
         return;
     }
+    if (subscription->has_prefix && !has_any_prefix(move->client)) {
+        const struct pair *pair = &run.clients[move->client];
+        for (size_t i = 0; i < pair->n_held; i++) { /* it may have had others at the PUBLISH */
+            run.messages[pair->held[i].message].first_of = move->client;
+        }
+    }
     subscription->gone = 0;
     subscription->time = ++run.time;
     leave_other_groups(move->subscription);

@@ -128,12 +128,18 @@ static void play_turn(struct turn *turn) {
         kill((pid_t)broker_pid(run.brokers[side]), SIGCONT);
     }
     run.replaying = 0;
+    const unsigned begin = run.time;
     for (size_t i = 0; i < turn->n; i++) {
         turn->moves[i].finish(&turn->moves[i]);
     }
     for (int client = 0; client < CLIENTS; client++) {
         if (turn->times_out[client]) {
             notice_kick(client, true);
+        }
+    }
+    for (size_t i = 1; i < run.n_subscriptions; i++) {
+        if (run.subscriptions[i].ended_with_session && run.subscriptions[i].gone > begin) {
+            run.subscriptions[i].lingers_until = run.time;
         }
     }
 }

@@ -132,11 +132,14 @@ struct subscription {
     unsigned time;
     unsigned gone; /* when it was replaced or removed, as far as the clients know; 0: it is there */
     bool ended_with_session;
-    bool is_unsure;    /* see mark_unsure_prefixes */
-    bool must_end;     /* see end_unsure */
-    bool forgotten;    /* the plugin has lost its filter */
-    size_t removed_at; /* run.n_messages when another plugin removed it; 0: none did */
-    bool is_unseen;    /* it had a filter, and no message has shown that removal yet */
+    bool may_be_back;       /* it is gone, but a crash may have restored it */
+    unsigned gone_again;    /* when its session has ended after that; 0: never */
+    unsigned lingers_until; /* the end of the turn in which its session has ended; 0: none */
+    bool is_unsure;         /* see mark_unsure_prefixes */
+    bool must_end;          /* see end_unsure */
+    bool forgotten;         /* the plugin has lost its filter */
+    size_t removed_at;      /* run.n_messages when another plugin removed it; 0: none did */
+    bool is_unseen;         /* it had a filter, and no message has shown that removal yet */
 };
 
 /* A client, on both brokers. */
@@ -349,6 +352,9 @@ bool has_any_prefix(int client);
  * that topic filter. Their copies are not compared, but each must still satisfy its prefix. */
 void mark_unsure_prefixes(bool crash);
 
+/* After a crash: mark the subscriptions that are gone, but that mosquitto.db may have. */
+void mark_restored(void);
+
 /* A client has connected. It unsubscribes from those, so that the brokers agree again. */
 void end_unsure(int client);
 
@@ -492,6 +498,9 @@ bool may_be_denied(int client, unsigned message);
 void write_roles(enum side side);
 
 /* ---- judge.c --------------------------------------------------------------------------------------------------- */
+
+/* Whether the broker serves the topic filter `a` before `b`, if both match (F11 in docs/broker.md). */
+bool comes_before(const char *a, const char *b);
 
 /* Wait until nothing more is coming to any client, and compare what they have received. */
 void settle(void);
