@@ -3,6 +3,7 @@
 
 The other checks go by the Subscription Identifier, which the broker keeps with a copy. A client library goes by the topic, so by the
 prefix that the plugin has put there. Both must name the same subscription, unless the plugin has to guess (docs/prefix.md).
+A copy in which they disagree is lost, because Node-RED drops it.
 """
 
 from typing import Iterator
@@ -29,11 +30,11 @@ def may_be_guessed(stream: Stream, copy: Copy) -> bool:
 
 
 def reaches_callback(stream: Stream, episode: Episode, deadline: int) -> bool:
+    """Only a copy with both the right prefix and the right identifier counts."""
     numbers = {offer.number for offer in episode.offers}
     return any(
         copy.prefix == stream.job.prefix and copy.offer.number in numbers and copy.time <= deadline
-        for s in stream.subscription.session
-        for copy in s.copies
+        for copy in stream.subscription.copies
     )
 
 

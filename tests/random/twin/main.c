@@ -69,6 +69,7 @@ static const struct mix mixes[] = {
     {"prefix-kicks", PREFIXES | KICKS | SHARES | SESSIONS | WILLS},
     {"prefix-roles", PREFIXES | ROLES | SHARES | SESSIONS},
     {"prefix-turns", PREFIXES | TURNS | DEFAULTS | RETAINED | SHARES | SESSIONS | WILLS},
+    {"prefix-replays", PREFIXES | REPLAYS | SESSIONS},
 };
 
 /* With these, the count of the index's matches can be 0: the admin may not ask, a restart resets it, or few are indexed. */
@@ -397,6 +398,7 @@ static unsigned n_steps(void) {
     return wanted.steps > 0                 ? wanted.steps
            : test_long()                    ? 1000
            : run.in_doubt || run.is_indexed ? ORDINARY_STEPS
+           : has(REPLAYS) ? ORDINARY_STEPS
            : has(PREFIXES)                  ? 500
            : has(TURNS | CHANGED)           ? 800
                                             : ORDINARY_STEPS;

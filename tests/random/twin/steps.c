@@ -480,6 +480,8 @@ static const struct {
     {10, TURNS, .act = do_expire},
     {30, TURNS, .plan = plan_hoard},
     {40, TURNS, .plan = plan_subscribe},
+    {4, REPLAYS, .act = do_retain_many},
+    {20, REPLAYS, .act = do_start_slowly},
 };
 
 static bool is_possible(size_t action) {

@@ -17,6 +17,7 @@
  *     pair.c       a client or a broker, twice
  *     steps.c      what clients publish and subscribe to
  *     sessions.c   how connections, sessions and brokers end and come back
+ *     replays.c    more retained messages than a client's window holds
  *     turns.c      several of these in one turn of the brokers' loops
  *     others.c     what other plugins do
  *     judge.c      whether the copies are right
@@ -79,6 +80,7 @@ enum feature {
         << 21, /* filters have the option `changed`. All payloads differ, so nobody may notice it. Not with --in-doubt */
     FEW_FILTERS = 1 << 22, /* only one client has filters, so the last one often goes */
     PREFIXES = 1 << 23,    /* most filters are written as ?filter/topic. Not with ADDS or FORGETS */
+    REPLAYS = 1 << 24, /* many topics have a retained message. Only with PREFIXES and SESSIONS */
 };
 
 struct mix {
@@ -455,6 +457,14 @@ void change_state_file(const char *name);
 
 /* Take note that another plugin, or a timeout, has disconnected a client. */
 void notice_kick(int client, bool with_will);
+
+/* ---- replays.c ------------------------------------------------------------------------------------------------- */
+
+/* Publish a retained message on each of many topics. */
+void do_retain_many(int client);
+
+/* Begin a new session, and subscribe to these topics several times without acknowledging a message. */
+void do_start_slowly(int client);
 
 /* ---- turns.c --------------------------------------------------------------------------------------------------- */
 
