@@ -21,9 +21,10 @@ def receivers(subscription: Subscription, copy: Copy) -> list[Subscription]:
 def may_be_guessed(stream: Stream, copy: Copy) -> bool:
     """The message was queued during a crash, or a full queue has dropped a copy of it. Another subscription has the same topic.
 
-    A crash also loses the Sparkplug birth that a filter needs. Then it cannot hold, and the copy gets no prefix.
+    A crash also loses the Sparkplug birth that get: needs. The copy then arrives whole, and without a prefix.
     """
-    if copy.offer.message.needs_birth and not copy.prefix and stream.during(copy.offer.time, copy.time, Fault.KILL):
+    lacks_value = copy.offer.message.needs_birth and 'get:' in stream.job.filter
+    if lacks_value and not copy.prefix and stream.during(copy.offer.time, copy.time, Fault.KILL):
         return True
     overlaps = sum(s.job.covers(copy.topic) for s in stream.subscription.session) > 1
     return overlaps and bool(stream.during(stream.live(copy.offer).time, copy.time, Fault.KILL, Fault.DROPPED))

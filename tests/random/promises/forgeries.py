@@ -48,6 +48,16 @@ def alter(number: int, subscription: int = 0, **fields: Any) -> Forgery:
     return Forgery(f'subscription {subscription} gets {number} with {fields}', apply)
 
 
+def exchange_prefixes(number: int) -> Forgery:
+    """Each prefix still gets the message, but with the Subscription Identifier of the other."""
+
+    def apply(record: Record) -> None:
+        for i, other in enumerate(reversed(record.subscriptions[:2])):
+            alter(number, i, prefix=other.job.prefix).apply(record)
+
+    return Forgery(f'the copies of {number} exchange their prefixes', apply)
+
+
 def swap(older: int, newer: int) -> Forgery:
     """The older alarm gets the mark, so that only the order is wrong."""
 
@@ -81,7 +91,7 @@ FORGERIES: dict[str, list[tuple[Forgery, str, int]]] = {
         (without(Fault.KILL), 'the wrong prefix', 2),
         (alter(2, subscription=1, prefix=ALL_HOT.prefixed().prefix), 'that its filter excludes', 2),
     ],
-    'standing-alarm-in-crash': [(alter(1, prefix=''), 'does not reach its callback', 1)],
+    'standing-alarm-in-crash': [(alter(1, prefix=''), 'does not reach its callback', 1), (exchange_prefixes(1), 'does not reach its callback', 1)],
     'denied-while-away': [
         (without(Fault.RESTART), NO_ALARM, 2),
         (without(Fault.AWAY), NO_ALARM, 2),

@@ -29,14 +29,16 @@ test('promises-prefixes', python,
     priority: 1,
 )
 
-test('known_failures', pytest,
-    args: files('known_failures.py'),
-    env: promises_env,
-    suite: ['broker', 'extra'],
-    protocol: 'tap',
-    depends: [plugin_module, stopped_clocks],
-    timeout: 600,
-)
+foreach name, script : {'known_failures': 'known_failures.py', 'promises-repaired': 'repaired.py'}
+    test(name, pytest,
+        args: files(script),
+        env: promises_env,
+        suite: ['broker', 'extra'],
+        protocol: 'tap',
+        depends: [plugin_module, stopped_clocks],
+        timeout: 600,
+    )
+endforeach
 
 # In this history, access control denies an older alarm of a key that has a newer one. That must cause no repeat.
 test('promises-denied_twice', python,

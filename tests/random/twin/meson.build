@@ -70,11 +70,16 @@ test('twin-acknowledgements', pytest,
 )
 
 # In these histories a client's prefixes once went wrong: after its session had expired, after a reload had ended the old
-# session that persist-sqlite leaves behind (F93 in docs/broker.md), and with the will of a kicked client.
+# session that persist-sqlite leaves behind (F93 in docs/broker.md), and with the will of a kicked client or at a start.
+# The last two test the judge: a crash restores an ended subscription, and a PUBREL is taken for a replay.
 foreach name, history : {
     'expired': ['--mix', 'prefix-turns', '--seed', '20261133', '--steps', '451'],
     'old_session': ['--mix', 'prefix-sqlite', '--seed', '20261134', '--steps', '321'],
     'will': ['--mix', 'prefix-kicks', '--seed', '1798842626683919', '--steps', '315'],
+    'nested_will': ['--mix', 'prefix-kicks', '--seed', '1798846440811826', '--steps', '795'],
+    'will_at_start': ['--mix', 'prefix-sqlite', '--seed', '1798840743774101', '--steps', '100'],
+    'restored': ['--mix', 'prefix-late', '--seed', '1798864671411428', '--steps', '636'],
+    'release': ['--mix', 'prefix-turns', '--seed', '1798846454552793', '--steps', '1000'],
 }
     test('twin-prefix_' + name, twin, args: history, suite: ['broker', 'extra'], protocol: 'tap', depends: broker_test_depends,
         timeout: 600)

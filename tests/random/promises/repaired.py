@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Histories that have failed through a fault of the plugin or of the judge. They must pass."""
+
+import os
+from dataclasses import replace
+
+import pytest
+
+import jobs
+import judge
+import plant
+from excuses import ALL_CHANGES, KILL, LEAVE, RESTART, client, report
+from history import random_history
+
+needs_sparkplug = pytest.mark.skipif(
+    not plant.has_encoder(), reason='scripts/setup has not installed sparkplug-payload'
+)
+
+
+def breaches_of(history):
+    return [(each.what, each.offer) for each in judge.judge(history, os.environ['TEST_PLUGIN'])[1]]
+
+
+def test_a_first_prefix_meets_a_retained_message_in_the_queue():
+    retained = report(28, topic='d/3', retain=True), report(30, retain=True)
+    history = client([jobs.PLAIN, jobs.CHANGED_VALUE], *retained, ('new_session', 'client'), qos=1, window=1)
+    assert breaches_of(history.prefixed()) == []
+
+
+def test_a_partial_alarm_keeps_its_prefix_in_a_crash():
+    steps = report(None, rssi=0), LEAVE, report(34, rssi=0), KILL
+    assert breaches_of(client([jobs.HOT_WHILE_RUNNING], *steps).prefixed()) == []
+
+
+def test_a_partial_alarm_reaches_its_callback_after_a_crash_and_a_restart():
+    alarm = 'publish', jobs.Message('d/1', v=31, rssi=0, qos=1), jobs.Message('d/1', v=None, rssi=1, qos=1)
+    crash = 'kill', jobs.Message('d/5', v=40, state=1, rssi=0, qos=1)
+    steps = LEAVE, report(20, id=7, rssi=1, state=1, qos=1), alarm, crash, RESTART
+    second = replace(jobs.STAYS, filter='becomes:10s&skip:first&.v>30', skips_first=True, topics='d/#')
+    assert breaches_of(client([jobs.HOT_WHILE_RUNNING, second], *steps, qos=1).prefixed()) == []
+
+
+@needs_sparkplug
+def test_a_sparkplug_alarm_reaches_its_callback_after_a_restart_and_a_crash():
+    assert breaches_of(plant.random_history('plant-faults', 723874585, 'sqlite', True, 60).prefixed()) == []
+
+
+def test_a_message_that_is_held_back_may_remove_the_mark_of_another_topic():
+    """With per:$topic[0], d/3 shares the state of d/5."""
+    steps = LEAVE, report(1, topic='d/5'), ('wait', 13_500), report(2, topic='d/5'), report(3, topic='d/3')
+    assert breaches_of(client([jobs.SILENT_GATEWAYS, ALL_CHANGES], *steps)) == []
+
+
+@needs_sparkplug
+def test_a_members_queued_message_is_not_taken_for_a_leftover():
+    assert breaches_of(plant.random_history('plant-faults', 591285049, 'sqlite', True, 60)) == []
+
+
+def test_a_plain_clients_queued_messages_are_not_taken_for_leftovers():
+    assert breaches_of(random_history('everything', 563929771, 'sqlite', False, [], 60)) == []
