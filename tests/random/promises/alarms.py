@@ -5,7 +5,13 @@ from collections import defaultdict
 from typing import Iterator
 
 from callbacks import reaches_callback
-from causes import equals_in_queue, follows_timed_alarm, is_corrected_through_overlap, was_denied_while_away
+from causes import (
+    equals_in_queue,
+    follows_timed_alarm,
+    is_corrected_through_overlap,
+    repeats_doubted_alarm,
+    was_denied_while_away,
+)
 from episodes import Episode, Question, Reading, due_time
 from record import MODEL, Copy, Fault, Offer
 from stream import STARTS, Breach, Stream
@@ -121,7 +127,9 @@ def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
         }
         # A replay repeats a message from before the start.
         since = stream.live(episode.offers[0]).time
-        if not (is_reminder or stream.excuse(new.offer, causes) or stream.may_repeat(old.offer, since, new)):
+        if is_reminder or stream.excuse(new.offer, causes) or stream.may_repeat(old.offer, since, new):
+            continue
+        if not stream.excuse(new.offer, {'doubted-alarm': repeats_doubted_alarm(stream, new, episode.end)}):
             yield Breach(2, 'an alarm is repeated without cause', stream, new.offer)
 
 

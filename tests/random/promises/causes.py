@@ -2,7 +2,7 @@
 """The causes of excuses that need several conditions. Each function says whether a record shows one case of docs/edge-cases.md."""
 
 from episodes import Episode, Reading
-from record import Copy, Fault, Offer
+from record import NEVER, Copy, Fault, Offer
 from stream import RECOVERY, SLACK, STARTS, Stream, streams
 
 # ---- order ----
@@ -117,6 +117,22 @@ def is_corrected_through_overlap(stream: Stream, copy: Copy) -> bool:
     ):
         corrections += [c for c in stream.copies if c.offer.number >= newest]
     return newest > copy.offer.number and any(c.place > copy.place and c.time == copy.time for c in corrections)
+
+
+def repeats_doubted_alarm(stream: Stream, copy: Copy, alarm_end: int = NEVER) -> bool:
+    """The alarm's message has a copy for another prefix, and the connection broke while one of the two was in flight.
+
+    Each such break allows one repeat, unless the alarm ends before the client returns.
+    """
+    job, subscription, number = stream.job, stream.subscription, copy.offer.number
+    if job.kind != 'becomes' or job.time or subscription.role == 'group' or copy.qos == 0:
+        return False
+    others = [c for s in subscription.session if s.job.prefix != job.prefix for c in s.copies]
+    breaks = [t for t in stream.during(0, copy.time, Fault.BROKEN) if number in t.in_flight and t.end <= copy.time]
+    returns = [min([copy.time, *(time for time in subscription.resumed if time >= t.end)]) for t in breaks]
+    n_earlier = sum(c.offer.number == number and c.place < copy.place for c in stream.copies)
+    overlaps = any(c.offer.number == number and c.qos > 0 for c in others)
+    return overlaps and 0 < n_earlier <= sum(time <= alarm_end for time in returns)
 
 
 def repeats_standing_alarm(stream: Stream, copy: Copy) -> bool:

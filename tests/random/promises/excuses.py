@@ -140,6 +140,11 @@ EXCUSES = {
             RESTART,
         ),
     ),
+    # With overlapping subscriptions, a crash or a full queue can give a copy the prefix of another one, or none. Node-RED drops it.
+    'guessed-prefix': Excuse(
+        10,
+        client([jobs.EVERY, ALL_CHANGES, ALL_HOT], LEAVE, report(40, 20), KILL).prefixed(),
+    ),
     # ---- repeats ----
     # After a fault, the plugin cannot know that the first copy has arrived. Stream.allowed_repeats caps each fault's share.
     REPEAT: Excuse(170, OVERESTIMATED),
@@ -178,6 +183,10 @@ EXCUSES = {
     # With a prefix and a second subscription, a crash repeats a standing alarm after its repeats with QoS 0.
     'alarm-after-reminder': Excuse(
         3, client([jobs.REMINDS, jobs.PLAIN], LEAVE, report(32, qos=0), ('recover',), KILL, qos=1).prefixed()
+    ),
+    # A connection breaks while an alarm's message is in flight, and has a copy for another prefix. The standing alarm comes again.
+    'doubted-alarm': Excuse(
+        3, client([jobs.BECOMES, jobs.PLAIN], STALL, report(40), CUT, report(41), window=1).prefixed()
     ),
     # In a burst of retained messages, a press makes a change due, and a message with the old value replaces it.
     'retained-burst-repeat': Excuse(
@@ -269,11 +278,6 @@ EXCUSES = {
             is_plant=True,
         ),
         per_seed=10,
-    ),
-    # With overlapping subscriptions, a crash or a full queue can give a copy the prefix of another one, or none.
-    'guessed-prefix': Excuse(
-        10,
-        client([jobs.EVERY, ALL_CHANGES, ALL_HOT], LEAVE, report(40, 20), KILL).prefixed(),
     ),
     # ---- differences between two runs ----
     # A hidden message uses up a member's turn (docs/broker.md, F20).

@@ -3,6 +3,7 @@
 of the excuse. The judge must then report a breach."""
 
 from copy import deepcopy
+from dataclasses import replace
 from typing import Any, Callable, Iterator, NamedTuple
 
 from excuses import ALL_HOT
@@ -48,6 +49,28 @@ def alter(number: int, subscription: int = 0, **fields: Any) -> Forgery:
     return Forgery(f'subscription {subscription} gets {number} with {fields}', apply)
 
 
+def repeat_last(number: int) -> Forgery:
+    def apply(record: Record) -> None:
+        copies = record.subscriptions[0].copies
+        at = max(i for i, c in enumerate(copies) if c.offer.number == number)
+        copies.insert(at + 1, copies[at]._replace(place=copies[at].place + 1))
+
+    return Forgery(f'a later copy of {number}', apply)
+
+
+def acknowledge_all(record: Record) -> None:
+    for trouble in record.subscriptions[0].troubles:
+        trouble.in_flight = frozenset()
+
+
+def end_alarm(number: int) -> Forgery:
+    def apply(record: Record) -> None:
+        s = record.subscriptions[0]
+        s.offers = [o._replace(message=replace(o.message, v=20)) if o.number == number else o for o in s.offers]
+
+    return Forgery(f'{number} ends the alarm', apply)
+
+
 def exchange_prefixes(number: int) -> Forgery:
     """Each prefix still gets the message, but with the Subscription Identifier of the other."""
 
@@ -91,7 +114,10 @@ FORGERIES: dict[str, list[tuple[Forgery, str, int]]] = {
         (without(Fault.KILL), 'the wrong prefix', 2),
         (alter(2, subscription=1, prefix=ALL_HOT.prefixed().prefix), 'that its filter excludes', 2),
     ],
-    'standing-alarm-in-crash': [(alter(1, prefix=''), 'does not reach its callback', 1), (exchange_prefixes(1), 'does not reach its callback', 1)],
+    'standing-alarm-in-crash': [
+        (alter(1, prefix=''), 'does not reach its callback', 1),
+        (exchange_prefixes(1), 'does not reach its callback', 1),
+    ],
     'denied-while-away': [
         (without(Fault.RESTART), NO_ALARM, 2),
         (without(Fault.AWAY), NO_ALARM, 2),
@@ -104,6 +130,14 @@ FORGERIES: dict[str, list[tuple[Forgery, str, int]]] = {
         (lose(5), NO_ALARM, 5),
     ],
     'alarm-after-reminder': [(without(Fault.KILL), OLDER, 1), (alter(2, qos=1), OLDER, 1)],
+    'doubted-alarm': [
+        (Forgery('nothing is in flight', acknowledge_all), 'repeated', 1),
+        (lose(1, subscription=1), 'repeated', 1),
+        (alter(1, subscription=1, qos=0), 'twice', 1),
+        (repeat_last(1), 'repeated', 1),
+        (end_alarm(2), 'repeated', 1),
+        (lose(1), NO_ALARM, 1),
+    ],
     'retained-burst-repeat': [
         (alter(3, retain=False), 'repeated', 4),
         (lose(3), 'repeated', 4),

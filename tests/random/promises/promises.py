@@ -85,7 +85,13 @@ def may_be_sent_again(stream: Stream, copy: Copy) -> bool:
         faults += STARTS
     if stream.subscription.role == 'group':
         faults += [Fault.AWAY, Fault.BROKEN]
-    return stream.excuse(copy.offer, {REPEAT: stream.during(copy.offer.time, copy.time, *faults)})
+    return stream.excuse(
+        copy.offer,
+        {
+            REPEAT: stream.during(copy.offer.time, copy.time, *faults),
+            'doubted-alarm': causes.repeats_doubted_alarm(stream, copy),
+        },
+    )
 
 
 def check_exactly_once(stream: Stream) -> Iterator[Breach]:

@@ -33,6 +33,9 @@ class Trouble:
     start: int
     end: int = NEVER
     topic: str | None = None  # None: all
+    in_flight: frozenset[int] = (
+        frozenset()
+    )  # BROKEN: the messages with a copy that was sent, but not fully acknowledged
 
 
 class Offer(NamedTuple):
@@ -88,6 +91,7 @@ class Subscription:
     excuses: Excuses  # of the record
     is_upgraded: bool  # upgrade_outgoing_qos: each copy has the subscription's QoS
     end: int = NEVER
+    resumed: list[int] = field(default_factory=list)  # when its client has connected again
     offers: list[Offer] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
 

@@ -32,6 +32,7 @@ class Client:
     backlog: int = 0  # messages during the absence
     is_dropping: bool = False  # the broker has said so since the client last connected
     unreleased: set[bytes] = field(default_factory=set)  # Connection.take
+    numbers: dict[bytes, int] = field(default_factory=dict)  # of the last message with each packet identifier
 
     def may_get(self, m: Message) -> bool:
         return m.topic == 'noise' or any(
@@ -147,6 +148,7 @@ class World:
         elif received.topic != 'noise':
             subscription, replays = self.identifiers[received.subscription_id]
             number = int(received.properties[b'n'])
+            client.numbers[received.packet_id] = number
             offer = replays.get(number) or self.published[number]
             if self.record.excuses.grant(
                 (subscription, number), {'leftovers-return': self.is_left_over(client, subscription, offer)}
@@ -306,6 +308,8 @@ class World:
 
     def connect(self, client: Client) -> Connection:
         client.is_dropping = False
+        for subscription in client.subscriptions:
+            subscription.resumed.append(self.now)
         client.connection = Connection(self.broker.address, client.name, 'reader', client.subscriber.window)
         return client.connection
 
@@ -396,7 +400,15 @@ class World:
         client.connection = None
 
     def lose_unread(self, client: Client) -> None:
-        client.troubles.append(Trouble(Fault.BROKEN, client.absence[0].start if client.absence else self.now, self.now))
+        assert client.connection
+        in_flight = [
+            int(received.properties[b'n'])
+            for received in client.connection.inbox
+            if received.qos and b'n' in received.properties
+        ]
+        in_flight += [client.numbers[packet_id] for packet_id in client.unreleased if packet_id in client.numbers]
+        start = client.absence[0].start if client.absence else self.now
+        client.troubles.append(Trouble(Fault.BROKEN, start, self.now, in_flight=frozenset(in_flight)))
 
     def cut(self, name: str) -> None:
         client = self.clients[name]

@@ -82,7 +82,8 @@ static void no_subscribers(void) {
 }
 
 /* A retained message whose PUBREL directly follows a SUBSCRIBE can be taken for a replay. Then the new filter decides about
- * the client's copies for unfiltered subscriptions that the broker serves before the new one. */
+ * the client's copies for unfiltered subscriptions that the broker serves before the new one. With prefixes, the
+ * copies of that message can get a wrong one. */
 static void taken_for_replay(void) {
     SUBSCRIBE(READER, "a/b", .qos = 1);
     script_hoard(&(struct twin_message){.topic = "a/b", .qos = 2, .retain = true, .k = 2});
@@ -151,7 +152,8 @@ static void group_without_rules(void) {
 
 /* ---- prefixes -------------------------------------------------------------------------------------------------- */
 
-/* After a crash, the plugin guesses the prefix of each queued copy. It never takes one whose filter excludes the message. */
+/* After a crash, the plugin guesses the prefix of each queued copy. It never takes one whose filter excludes the message.
+ * A wrong guess is a loss, because Node-RED drops a copy whose prefix and Subscription Identifier disagree. */
 static void guessed_prefix(void) {
     SUBSCRIBE(READER, ROOT "a/+", .qos = 1);
     unsigned ended = SUBSCRIBE(READER, ROOT "a/b", .filter = K_IS_1, .has_prefix = true, .qos = 1);

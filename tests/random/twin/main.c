@@ -398,7 +398,7 @@ static unsigned n_steps(void) {
     return wanted.steps > 0                 ? wanted.steps
            : test_long()                    ? 1000
            : run.in_doubt || run.is_indexed ? ORDINARY_STEPS
-           : has(REPLAYS) ? ORDINARY_STEPS
+           : has(REPLAYS)                   ? ORDINARY_STEPS
            : has(PREFIXES)                  ? 500
            : has(TURNS | CHANGED)           ? 800
                                             : ORDINARY_STEPS;
