@@ -24,8 +24,8 @@ struct retained_budget {
     char first_client[LOG_TEXT_BYTES]; /* the first client that missed a message since the last TICK */
 };
 
-/* Whether `filter` may decide about one more retained message. If so, the client is charged for it. */
-bool retained_budget_allows(struct retained_budget *budget, const struct sf_filter *filter,
+/* Charge the client for running `filter` on one more retained message. false: its budget is spent; hold the message back. */
+bool retained_budget_charge(struct retained_budget *budget, const struct sf_filter *filter,
                             const struct mosquitto_evt_acl_check *check);
 
 /* Charge the client for the elements of lists that `filter` has read. Call this after it has run on an allowed message. */
