@@ -206,7 +206,7 @@ static bool is_in_root(const struct sf_interned *field) {
 /* Where the list of a field is in the document. NULL: there is none. */
 static const char *find_list(struct sf_message *message, const struct sf_interned *field) {
     uint32_t list = field->number;
-    bool is_absent = (sf_message_value(message, list, 0)->state & SF_VALUE_ABSENT) != 0;
+    bool is_absent = (message->values[list].state & SF_VALUE_ABSENT) != 0;
     if (!message->has_read_payload || message->payload_fault != NULL) {
         return NULL;
     }
@@ -251,10 +251,8 @@ static void collect_field(struct sf_message *message, uint32_t slot, struct walk
     message->elements->n_values += walk->out->n;
 }
 
-struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot) {
+struct sf_elements *sf_elements_collect(struct sf_message *message, uint32_t slot) {
     struct sf_elements *elements = &message->elements->fields[slot];
-    /* This reads the payload, if it was not read yet: then all elements are forgotten. */
-    (void)sf_message_value(message, field_at(message, slot)->number, 0);
     if (elements->epoch != message->elements->epoch || !message->has_read_payload) {
         collect_field(message, slot, &(struct walk){0});
     }

@@ -33,13 +33,17 @@ SF_MUST_CHECK enum sf_status sf_elements_reserve(struct sf_message *message);
 /* Empty the cache of elements, as for a new payload. message->elements must not be NULL. */
 void sf_elements_forget(struct sf_message *message);
 
-/* The values of a field with [*]. Valid until another such field is read. */
+/* The values of a field with [*]. Valid until another such field is read (message_read.c). */
 struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot);
+
+/* The same, once sf_message_value has read the list itself. */
+struct sf_elements *sf_elements_collect(struct sf_message *message, uint32_t slot);
 
 /* Whether values are still valid after other fields were read. The cache has room for all fields of a filter. */
 bool sf_elements_are_cached(const struct sf_message *message, const struct sf_elements *elements);
 
-/* Write the path of a field in the element with this number, with an index for each [*]. */
+/* Write the path of a field in the element with this number, with an index for each [*]. The number comes from
+ * sf_elements_read. */
 void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t element,
                             struct sf_buffer *out);
 

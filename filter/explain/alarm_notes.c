@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The note about an alarm that does not end, because its device sends a list only during a fault. */
+ * For notes about alarms: one does not end if its device sends a list only during a fault, and one can be missed if it
+ * joins fields that come in separate messages. */
+#include "filter/eval/comparisons.h"
 #include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
 
@@ -70,4 +72,17 @@ void sf_filter_write_list_note(const struct sf_filter *filter, struct sf_message
         sf_advice_write(&advice, root, &(struct sf_notes){write, user});
     }
     sf_arena_deinit(&arena);
+}
+
+bool sf_comparisons_join_fields(const struct sf_filter *filter, const char *start) {
+    if (sf_filter_delivery(filter)->n_comparisons < 2) {
+        return false;
+    }
+    _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    const struct sf_node *root = sf_filter_parse(filter, &arena);
+    const bool are_joined = root != NULL && sf_tree_joins_fields(root, start);
+    sf_arena_deinit(&arena);
+    return are_joined;
 }
