@@ -173,6 +173,7 @@ function checkSameElement() {
         [`cam?sql:${both}`, CONF, 'condition', {isAny: false}, `cam?sql:${both} AND .d[0].conf > 0.8`],
         // No element has two labels.
         [`cam?sql:${both}`, LABEL, 'condition', {value: 'car'}, [`Replace it: cam?sql:${both.replace('person', 'car')}`,
+            "One or the other: cam?sql:ANY((.d[*].label = 'person' OR .d[*].label = 'car') AND .d[*].conf > 0.8)",
             `Both at once: cam?sql:${both} AND .d[*].label = 'car'`, 'New filter: cam?.d[*].label=car']],
         [`cam?sql:${both} AND .d[*].label = 'car'`, 'cam .d[0].x%20y', 'condition', {isAny: true},
             `cam?sql:${both} AND .d[*].label = 'car' AND .d[*]."x y" < 1`],
@@ -627,6 +628,21 @@ const cases = {
         ])
             assert.strictEqual(outcomeOf('#?' + filter, place, name, {}), '#?' + filter);
     },
+    'a second value can be an alternative'() {
+        const properties = [['status', 'SHIPPED']];
+        seen.add({topic: 'order', payload: '{"s":"b","n":1}', properties, attributes: {}, bytes: 15, time: 0});
+        for (const [filter, field, wanted] of [
+            ['status=PAID', 'status', `sql:"status" = 'PAID' OR "status" = 'SHIPPED'`],
+            ['every:1m&.s=a&.n>0', '.s', "every:1m&sql:(.s = 'a' OR .s = 'b') AND .n > 0"],
+            ["sql:(.s = 'a' OR .s = 'c') AND .n > 0", '.s', "sql:(.s = 'a' OR .s = 'c' OR .s = 'b') AND .n > 0"],
+            ["sql:.n = 5 OR .n = 1 AND .s = 'a'", '.s', "sql:.n = 5 OR .n = 1 AND (.s = 'a' OR .s = 'b')"],
+            ['.s!=a', '.s', undefined],
+        ]) {
+            const menu = menuAt({topic: 'order', filter}, 'order ' + field);
+            const {proposals} = click(menu, 'condition', {relation: '=', value: menu.field.value});
+            assert.strictEqual(proposals.find(({name}) => name == 'or')?.filter, wanted);
+        }
+    },
     'the same element of a list': checkSameElement,
     'a filter that becomes SQL keeps its meaning': checkClausesInSql,
     'random clicks': clickAtRandom,
@@ -643,9 +659,9 @@ function pick(list) {
 
 /** A reader of its own, for the simple filters that the menus write. */
 function read(filter) {
-    const [head, sql] = filter.replace(/ANY\((.*?)\)/g, '$1').split(/(?:^|&)sql:/);
+    const [head, sql] = filter.replace(/ANY\(|[()]/g, '').split(/(?:^|&)sql:/);
     const clauses = head.split('&').filter(Boolean);
-    const conditions = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(' AND ') ?? [])].map(
+    const conditions = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(/ AND | OR /) ?? [])].map(
         (text) => {
             const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
             const relation = {'<>': '!=', 'IS NOT': '!=', IS: '='}[sign] ?? sign;
@@ -851,7 +867,7 @@ function checkControls(menu, item, changes, before) {
 
 const ITEMS_AND_ANSWERS =
     'condition once ends remind lasted finished changed ignore quick waits unless every mean get only like below all quiet ' +
-    'new add both replace band new-if add-if replace-if band-if';
+    'new add both or replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {
     const isNumber = menu.comparison?.relations.includes('<');

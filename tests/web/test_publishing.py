@@ -60,13 +60,29 @@ def test_qos_and_retain_flag():
     publish(0, 'the broker does not say whether it has accepted it')
 
 
+def test_heavy_traffic_with_qos_2_is_followed_with_qos_0():
+    broker = start()
+    open_page(broker.address + '#topic=t', as_tree=True)
+    await_counts()
+    browser.run('const now = Date.now(); Date.now = () => now')
+    broker.run('mosquitto_pub', '-t', 't', '-q', '2', '-m', 'first')
+    says('#facts', 'received with QoS 2')
+    broker.run('mosquitto_pub', '-t', 't', '-q', '2', '-m', 'more', '--repeat', '500')
+    browser.wait('replay.live.all == 501')
+    broker.run('mosquitto_pub', '-t', 't', '-q', '2', '-m', 'last')
+    says('#payload', 'last')
+    assert browser.run('return chosen.attributes.$qos') == 0 and 'QoS' not in browser.text('#facts')
+
+
 @pytest.mark.parametrize('is_upgraded', [True, False])
 def test_received_qos_is_not_taken_for_the_published_one(is_upgraded):
     broker = start(ANONYMOUS + WEBSOCKETS + f'upgrade_outgoing_qos {json.dumps(is_upgraded)}\n')
     open_page(broker.address + '#topic=t&filter=$qos=0')
     await_counts()
     Client(broker).publish([('t', 'with QoS 0')])
-    says('#facts', f'received with QoS {2 if is_upgraded else 0}')
+    says('#facts', 'not retained')
+    assert ('QoS' in browser.text('#facts')) != is_upgraded
+    assert browser.run('return chosen.attributes.$qos') == 0, 'QoS 2 would slow the broker'
     says('#delivered', 'Of 1 message')
     for part in '#caveats', '#reason':
         assert ('may not be the published QoS' in browser.text(part)) == is_upgraded

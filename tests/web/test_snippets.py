@@ -40,9 +40,11 @@ CODE = ['mosquitto_sub', 'Python', 'MQTT.js']
 PATIENCE_S = 120  # only a failure waits this long
 
 
-def offer(topic, filter):
+def offer(topic, filter, joins=True):
     try_filter(topic, filter)
     browser.wait(f'offered?.topic == {topic!r} && offered.filter == {filter!r}')
+    if joins and topic.startswith('$share/'):
+        browser.run('input("joins").checked = true; showSnippets(offered)')
 
 
 class Program:
@@ -196,7 +198,7 @@ def test_each_alarm_has_its_own_name():
         offer('t', filter)
         names += names_in_all_tabs()
     assert len(set(names)) == len(names)
-    assert 'Remove a trial' not in browser.text('#target') and 'second worker' not in browser.text('#target')
+    assert 'Leave the group' not in browser.text('#target') and 'second worker' not in browser.text('#target')
     offer('t', '.v>1')
     assert ' -c ' not in snippet('mosquitto_sub'), 'a plain filter leaves no session behind'
 
@@ -231,35 +233,67 @@ def test_a_group_keeps_one_name():
     assert name_for('$share/g/t', '.v>1') != first, 'in another browser'
 
 
-@pytest.mark.parametrize('remedy', ['remove', 'skip'])
-def test_trials_cost_no_jobs(remedy):
-    def publish(jobs):
-        Client(broker).publish([('orders', f'{{"amount":500,"job":"{job}"}}') for job in jobs], qos=1)
+def publish_jobs(broker, jobs):
+    Client(broker).publish([('orders', f'{{"amount":500,"job":"{job}"}}') for job in jobs], qos=1)
 
-    skip = 'plugin_opt_offline_members skip'
-    broker = start(plugin_options=CONTROL + (skip + '\n' if remedy == 'skip' else ''))
+
+def jobs_in(text):
+    return re.findall('"job":"(.)"', str(text))
+
+
+def test_trials_cost_no_jobs():
+    broker = start()
+    worker = Client(broker)
+    worker.subscribe('$share/workers/orders?.amount>100')
+    open_page(broker.address)
+    offer('$share/other/orders', '.amount>100')
+    offer('$share/workers/orders', '.amount>100', joins=False)
+    programs = [Program([*interpreter, snippet(name)]) for name, interpreter in INSTALLED]
+    await_filters(broker, 1 + len(programs))
+    publish_jobs(broker, 'abcd')
+    assert jobs_in(worker.received()) == list('abcd')
+    for program in programs:
+        program.prints('"job":"d"')
+        program.kill()
+    await_filters(broker, 1)
+
+
+def test_a_worker_that_is_tried_again_stays_one_member():
+    broker = start()
     open_page(broker.address + '#topic=$share/workers/orders&filter=.amount>0')
     open_snippets()
-    says('#uses', skip)
+    browser.click('#joins')
+    says('#uses', 'Add the real work')
     browser.type('#worker-name', """Zoë's "trial" \\ $1""")
     for i, (name, interpreter) in enumerate(INSTALLED):
         offer('$share/workers/orders', f'.amount>{100 - i}')
         program = Program([*interpreter, snippet(name)])
         await_filters(broker, 1, f'.amount>{100 - i}')
-        publish('ab')
+        publish_jobs(broker, 'ab')
         program.prints('"job":"a"')
         program.prints('"job":"b"')
         program.kill()
 
-    if remedy == 'remove':
-        subprocess.run(['sh', '-c', texts('[data-name="Remove a trial"] pre')[0]], env=PROGRAMS, check=True)
-    browser.type('#worker-name', 'second')
-    says('#uses', 'second')
-    program = Program([*interpreter, snippet(name)])
-    await_filters(broker, 1 if remedy == 'remove' else 2, 'second')
-    publish('cdef')
-    for job in 'cdef':
-        program.prints(f'"job":"{job}"')
+
+@pytest.mark.parametrize('target', ['Subscription', 'Node-RED', 'Telegraf'])
+def test_leaving_the_group_loses_no_job(target):
+    broker = start()
+    open_page(broker.address)
+    offer('$share/workers/orders', '.amount>100')
+    choose_target('Python')
+    text = tomllib.loads(snippet(target))['topics'][0] if target == 'Telegraf' else snippet(target)
+    broker.subscribe(browser.run('return input("worker-name").value'), text)
+    worker = Client(broker)
+    worker.subscribe(text)
+    publish_jobs(broker, 'abcd')
+    Program(['sh', '-c', f'cd {broker.folder}; ' + texts('[data-name="Leave the group"] pre')[0]])
+    await_filters(broker, 1)
+    publish_jobs(broker, 'efgh')
+    saved = Program(['tail', '-f', f'{broker.folder}/unfinished-jobs.txt'])
+    unfinished = sorted(set('abcdefgh') - set(jobs_in(worker.received())))
+    assert len(unfinished) == 2
+    for job in unfinished:
+        saved.prints(f'"job":"{job}"')
 
 
 def test_says_what_a_target_cannot_do():
@@ -325,7 +359,7 @@ def test_only_a_copy_with_the_filter_last_is_replaced():
     assert browser.text('#replaces') == ''
     copy('Python')
     offer('t', '.v>3')
-    says('#replaces', 'would replace t?.v>2, which you copied before. To have both, choose "Filter first".')
+    says('#replaces', 'would replace t?.v>2, which you copied before. To have both, choose "Prefix".')
     browser.click('#filter-first')
     says('#result', '?.v>3/t')
     assert browser.text('#replaces') == ''

@@ -63,12 +63,17 @@ const argumentOf = (option) => option.replace(/^(unless:changed:|[^:]*:?)/, '');
 /** @param {string} clause */
 const isOption = (clause) => !/[=<>]/.test(clause) && Object.hasOwn(OPTIONS, kindOf(clause));
 
+/** @param {string} text */
+const masked = (text) => '_'.repeat(text.length);
+
 /** @param {string} expression of SQL */
-const withoutStrings = (expression) => expression.replace(/'[^']*'|"[^"]*"/g, (text) => '_'.repeat(text.length));
+const withoutStrings = (expression) => expression.replace(/'[^']*'|"[^"]*"/g, masked);
 
 /** The conditions that AND joins. An expression that is not so simple stays whole. @param {string} expression of SQL */
 function conjunctsOf(expression) {
-    const bare = withoutStrings(expression).replace(/\bANY\s*\([^()]*\)/gi, (any) => '_'.repeat(any.length));
+    const bare = withoutStrings(expression)
+        .replace(/\([^()]*\sOR\s[^()]*\)/gi, masked)
+        .replace(/\bANY\s*\([^()]*\)/gi, masked);
     if (/\s(OR|BETWEEN)\s|[()]/i.test(bare)) return [expression];
     const joints = [...bare.matchAll(/\sAND(?=\s|$)/gi)].map(({index = 0}) => index);
     return [-4, ...joints].map((joint, i) => expression.slice(joint + 4, joints[i]));
@@ -168,6 +173,9 @@ function inWords(part, parts) {
     const {options, dialect} = parts;
     const inside = dialect == 'sql' && insideAny(part);
     if (inside) return 'in the same element, ' + inside.map((condition) => inWords(condition, parts)).join(' and ');
+    const alternatives = dialect == 'sql' ? part.replace(/^\((.*)\)$/s, '$1').split(' OR ') : [];
+    if (alternatives.length > 1 && alternatives.every((text) => comparisonIn(text, dialect)?.relation == '='))
+        return alternatives.map((text) => inWords(text, parts)).join(' or ');
     if (!options.includes(part)) {
         const {name, relation = '', value} = comparisonIn(part, dialect) ?? {};
         const words = RELATIONS[relation] ? `${name} ${RELATIONS[relation]} ${value}` : part;

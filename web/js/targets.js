@@ -6,15 +6,16 @@
 
 /** @type {Record<string, (subscription: Subscription) => Element[]>} the rows of each tab */
 const TARGETS = {
-    mosquitto_sub: (wanted) => [programRow('mosquitto_sub', shellSnippet(subscriberFor('sh', wanted)), wanted)],
-    Python: (wanted) => [programRow('Python', pythonSnippet(subscriberFor('py', wanted)), wanted)],
-    'MQTT.js': (wanted) => [programRow('MQTT.js', nodeSnippet(subscriberFor('js', wanted)), wanted)],
+    mosquitto_sub: (wanted) => [programRow('mosquitto_sub', 'sh', shellSnippet, wanted)],
+    Python: (wanted) => [programRow('Python', 'py', pythonSnippet, wanted)],
+    'MQTT.js': (wanted) => [programRow('MQTT.js', 'js', nodeSnippet, wanted)],
     'Node-RED': (wanted) => [nodeRedRow(wanted)],
     Telegraf: (wanted) => [telegrafRow(wanted)],
     'Home Assistant': homeAssistantRows,
 };
 const TARGET_NAMES = Object.keys(TARGETS);
 const ALWAYS_FILTER_FIRST = ['Node-RED', 'Trigger or entity']; /* names of rows */
+const PRINTING_TARGETS = ['mosquitto_sub', 'Python', 'MQTT.js'];
 const TARGET_KEY = 'snippet target';
 
 let chosenTarget = TARGET_NAMES.find((name) => name == storage('localStorage')?.getItem(TARGET_KEY)) ?? TARGET_NAMES[0];
@@ -34,12 +35,16 @@ function targetTab(name) {
 
 /** @param {Subscription} subscription */
 function showSnippets(subscription) {
+    if (offered?.topic != subscription.topic) input('joins').checked = false;
     offered = subscription;
     show($('result'), snippetRow('Subscription', stringToCopy(subscription)));
     showItems($('targets'), TARGET_NAMES.map(targetTab));
     $('target').ariaLabel = chosenTarget;
     for (const part of all('[data-targets]')) part.hidden = !part.dataset.targets?.split(',').includes(chosenTarget);
-    const isWorker = isShared(subscription.topic) && chosenTarget != 'Home Assistant';
+    const onlyPrints = PRINTING_TARGETS.includes(chosenTarget);
+    const joins = onlyPrints ? input('joins').checked : chosenTarget != 'Home Assistant';
+    const isWorker = isShared(subscription.topic) && joins;
+    $('joins-label').hidden = !(isShared(subscription.topic) && onlyPrints);
     show($('uses'), ...TARGETS[chosenTarget](subscription), ...(isWorker ? [removalRow(subscription)] : []));
     if (isWorker) $('snippet-user-label').hidden = false;
     $('worker-name-label').hidden = !isWorker;
@@ -98,7 +103,7 @@ function showReplaced(subscription) {
     $('replaces').hidden = !earlier;
     if (!earlier) return;
     const [problem, advice] = takesTwoFilters(earlier.topic)
-        ? ['On one connection, this would replace ', 'To have both, choose "Filter first".']
+        ? ['On one connection, this would replace ', 'To have both, choose "Prefix".']
         : ['One connection cannot have both this and ', 'Use a second connection.'];
     const code = make('code', earlier.isPlain ? earlier.topic : earlier.text);
     show($('replaces'), problem, code, `, which you copied before. ${advice}`);
