@@ -21,7 +21,7 @@ from lib.rig import ROOT, Mosquitto, compact, packet, prepare, publication, read
 
 sys.path.insert(0, str(ROOT / 'tests' / 'web'))
 from mqtt import PUBREL  # noqa: E402
-from webdriver import Browser  # noqa: E402
+from webdriver import Browser  # type: ignore[import]  # noqa: E402
 
 RATE, SECONDS, MAX_RATIO = 5000, 8, 1.3
 AT_ONCE = 5  # messages
@@ -67,7 +67,8 @@ def with_subscriber(arguments: argparse.Namespace, name: str) -> float:
         before = broker.cpu_us()
         publish(broker, name)
         reader.join()
-        return broker.cpu_us() - before
+        used = broker.cpu_us() - before
+    return used
 
 
 def with_console(arguments: argparse.Namespace, name: str, browser: Browser) -> float:
@@ -79,7 +80,8 @@ def with_console(arguments: argparse.Namespace, name: str, browser: Browser) -> 
         before = broker.cpu_us()
         publish(broker, name)
         browser.wait('replay.live.all > 0 && replay.end == feed.end')  # the broker also tries each message
-        return broker.cpu_us() - before
+        used = broker.cpu_us() - before
+    return used
 
 
 def main() -> int:

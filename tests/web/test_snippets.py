@@ -360,7 +360,7 @@ def test_only_a_copy_with_the_filter_last_is_replaced():
     copy('Python')
     offer('t', '.v>3')
     says('#replaces', 'would replace t?.v>2, which you copied before. To have both, choose "Prefix".')
-    browser.click('#filter-first')
+    browser.click('#prefix')
     says('#result', '?.v>3/t')
     assert browser.text('#replaces') == ''
 
@@ -376,7 +376,7 @@ def test_two_filters_on_a_dollar_topic_need_two_connections(topic, row):
     offer(topic, '.v>2')
     warning = f'One connection cannot have both this and {earlier}, which you copied before. Use a second connection.'
     assert browser.text('#replaces') == warning
-    browser.click('#filter-first')
+    browser.click('#prefix')
     says('#result', '?.v>2/')
     assert browser.text('#replaces') == warning
     copy('Python')

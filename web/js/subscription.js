@@ -27,7 +27,7 @@ const escapeFilter = (filter) =>
     [...filter].map((c) => (c == '+' || c == '#' ? ESCAPES[c] : c.replace(/[\t-\r]/, ' ')));
 
 /**
- * The same for a filter that comes first, where a slash would end it.
+ * The same for a prefix, where a slash would end it.
  * @param {string} filter
  */
 function escapePrefix(filter) {
@@ -47,20 +47,20 @@ function escapePrefix(filter) {
  * filter begin at `filterAt`.
  * @param {string} topic
  * @param {string} filter
- * @param {boolean} [wantsFirst] write ?filter/topic, not topic?filter
+ * @param {boolean} [wantsPrefix] write ?filter/topic, not topic?filter
  */
-function subscriptionOf(topic, filter, wantsFirst = false) {
+function subscriptionOf(topic, filter, wantsPrefix = false) {
     const isPlain = filter.trim() == '';
-    const isFirst = wantsFirst && !isPlain;
+    const hasPrefix = wantsPrefix && !isPlain;
     const escaped = isPlain ? [openFilter] : escapeFilter(filter);
-    const before = isFirst ? [...groupOf(topic)] : escapeTopic(topic);
-    const after = isFirst ? [...escapePrefix(filter), '/', ...withoutGroup(topic)] : escaped;
+    const before = hasPrefix ? [...groupOf(topic)] : escapeTopic(topic);
+    const after = hasPrefix ? [...escapePrefix(filter), '/', ...withoutGroup(topic)] : escaped;
     const pieces = [...before, '?', ...after];
     const filterAt = before.length + 1;
-    return {topic, filter, isPlain, isFirst, pieces, filterAt, expression: escaped.join(''), text: pieces.join('')};
+    return {topic, filter, isPlain, hasPrefix, pieces, filterAt, expression: escaped.join(''), text: pieces.join('')};
 }
 
-/** @typedef {[topic: string, filter: string, isFirst: boolean]} Split */
+/** @typedef {[topic: string, filter: string, hasPrefix: boolean]} Split */
 
 /** Whether a text begins like [$share/group/]?filter/topic. @param {string} text */
 const beginsWithFilter = (text) => withoutGroup(text).startsWith('?');
@@ -84,10 +84,10 @@ function withFilterAtEnd(text) {
 }
 
 /** The string for clients that compare each message's topic with it. @param {Subscription} subscription */
-const withFilterFirst = ({topic, filter, isPlain}) => (isPlain ? topic : subscriptionOf(topic, filter, true).text);
+const withPrefix = ({topic, filter, isPlain}) => (isPlain ? topic : subscriptionOf(topic, filter, true).text);
 
 /**
- * The topic filter of a client's subscription. If its filter comes first, it is the whole string as the client wrote it.
+ * The topic filter of a client's subscription. With a prefix, it is the whole string as the client wrote it.
  * @param {Listed} subscription
  */
 const writtenTopic = ({topic, prefix = ''}) => groupOf(topic) + prefix + withoutGroup(topic);
@@ -108,11 +108,11 @@ const readableFilter = (expression) => expression.replace(/^((?:(?!sql:|tag:)[^&
  * A link that tries a filter.
  * @param {string} topic
  * @param {string} filter
- * @param {boolean} [isFirst]
+ * @param {boolean} [hasPrefix]
  * @param {string} [client]
  */
-const addressOf = (topic, filter, isFirst, client) =>
-    '#' + new URLSearchParams({topic, filter, ...(isFirst && {first: 'true'}), ...(client && {client})});
+const addressOf = (topic, filter, hasPrefix, client) =>
+    '#' + new URLSearchParams({topic, filter, ...(hasPrefix && {first: 'true'}), ...(client && {client})});
 
 /**
  * A link that tries a client's subscription, in the client's spelling.

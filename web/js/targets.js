@@ -14,7 +14,7 @@ const TARGETS = {
     'Home Assistant': homeAssistantRows,
 };
 const TARGET_NAMES = Object.keys(TARGETS);
-const ALWAYS_FILTER_FIRST = ['Node-RED', 'Trigger or entity']; /* names of rows */
+const ALWAYS_PREFIXED = ['Node-RED', 'Trigger or entity']; /* names of rows */
 const PRINTING_TARGETS = ['mosquitto_sub', 'Python', 'MQTT.js'];
 const TARGET_KEY = 'snippet target';
 
@@ -86,7 +86,7 @@ let offered;
 /** @type {Subscription[]} the subscriptions that were copied in this visit, in any form */
 const copiedBefore = [];
 
-/** Whether a client can have two filters on a topic filter, by putting them first. @param {string} topic */
+/** Whether a client can have two filters on a topic filter, as prefixes. @param {string} topic */
 const takesTwoFilters = (topic) => !topic.startsWith('$');
 
 /**
@@ -96,7 +96,7 @@ const takesTwoFilters = (topic) => !topic.startsWith('$');
 function showReplaced(subscription) {
     const isReplaced = (/** @type {Subscription} */ {topic, expression}) =>
         subscription?.isPlain == false &&
-        !(subscription.isFirst && takesTwoFilters(topic)) &&
+        !(subscription.hasPrefix && takesTwoFilters(topic)) &&
         topic == subscription.topic &&
         expression != subscription.expression;
     const earlier = copiedBefore.filter(isReplaced).at(-1);
@@ -135,13 +135,13 @@ const adviceRow = (name, warning, advice) =>
     make('div', {'data-name': name}, make('dt', name), make('dd', make('p.caution', warning), make('p', ...advice)));
 
 /**
- * Remember a copy, unless its filter comes first and so leaves room for another.
+ * Remember a copy, unless it has a prefix and so leaves room for another.
  * @param {Subscription} subscription
  * @param {string} row the name of the row that was copied
  */
-function rememberCopy({topic, filter, isFirst}, row) {
-    const written = subscriptionOf(topic, filter, (isFirst && row != 'Telegraf') || ALWAYS_FILTER_FIRST.includes(row));
-    if (!(written.isFirst && takesTwoFilters(topic))) copiedBefore.push(written);
+function rememberCopy({topic, filter, hasPrefix}, row) {
+    const written = subscriptionOf(topic, filter, (hasPrefix && row != 'Telegraf') || ALWAYS_PREFIXED.includes(row));
+    if (!(written.hasPrefix && takesTwoFilters(topic))) copiedBefore.push(written);
 }
 
 $('result').onclick = $('uses').onclick = ({target}) => {
