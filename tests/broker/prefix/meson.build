@@ -2,7 +2,7 @@
 #
 # Subscriptions whose filter comes first: <name> stands for test_<name>.py.
 
-foreach name : ['subscriptions', 'queues', 'retained', 'alarms', 'crashes', 'mount_points', 'state_file', 'what_holds']
+foreach name : ['subscriptions', 'queues', 'retained', 'dropped', 'alarms', 'crashes', 'mount_points', 'state_file', 'what_holds']
     test('prefix-' + name, pytest,
         args: files('test_' + name + '.py'),
         env: promises_env + {

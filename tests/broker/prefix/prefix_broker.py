@@ -98,3 +98,9 @@ class PrefixBroker(WorkQueue):
     def state_format(self):
         with open(self.folder / 'subscription-filter.jsonl') as file:
             return json.loads(file.readline())['subscription-filter']
+
+
+def restricted(allowed, lines=''):
+    """A broker on which clients may read only the topics with these numbers. The user ann may do everything."""
+    rights = ''.join(f'pattern read s/{n}\n' for n in allowed) + 'user ann\ntopic #\ntopic $CONTROL/#\n'
+    return PrefixBroker('acl_file {folder}/rights\n' + lines, files={'rights': rights})

@@ -4,7 +4,7 @@
 import mqtt
 import pytest
 from connection import RETAIN_AS_PUBLISHED
-from prefix_broker import PrefixBroker, value_of
+from prefix_broker import PrefixBroker, restricted, value_of
 from process import STORES
 
 PLAIN, PREFIXED, ALARM = 's/+', '?.v>=0/s/+', '?becomes&.v>=0/s/+'
@@ -28,12 +28,6 @@ def routed(messages):
     """How many copies the plain and the prefixed callback get. Node-RED demands both the topic and the identifier."""
     kinds = [(message.topic[0], message.subscription_id) for message in messages]
     return kinds.count(('s', 1)), kinds.count(('?', 2))
-
-
-def restricted(allowed):
-    """A broker on which clients may read only the topics with these numbers. The user ann may do everything."""
-    rights = ''.join(f'pattern read s/{n}\n' for n in allowed) + 'user ann\ntopic #\ntopic $CONTROL/#\n'
-    return PrefixBroker('acl_file {folder}/rights\n', files={'rights': rights})
 
 
 @pytest.mark.parametrize('order', [1, -1])

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The plugin forgets the copies that the broker has dropped, and no others. Beyond its limits, it guesses."""
+
+import socket
+
+import pytest
+from prefix_broker import PrefixBroker, named, restricted
+from process import STORES
+
+PREFIXED = '?.v>=0/s/#'
+MARGIN = 320  # as in dropped_copies.c
+
+
+def flood(broker, numbers, qos):
+    """Retained messages, whose addresses the broker cannot reuse. Its loop turns after each twenty."""
+    for at in range(0, len(numbers), 20):
+        broker.retain(numbers[at : at + 20], qos)
+
+
+def prefixed(numbers):
+    return [(f'?.v>=0/s/{n}', n) for n in numbers]
+
+
+@pytest.mark.parametrize('restarts', [False, True])
+def test_copies_with_qos_0_for_an_offline_client(restarts):
+    with PrefixBroker() as broker:
+        broker.client(PREFIXED, 's/+').leave()
+        if restarts:
+            broker.restart()
+        flood(broker, range(500), qos=0)
+        assert broker.counter('remembered') == 0
+        client = broker.client()
+        broker.retain([1], qos=0)
+        assert client.got() == [*prefixed([1]), ('s/1', 1)]
+
+
+def test_a_reload_makes_the_broker_queue_qos_0():
+    with PrefixBroker() as broker:
+        broker.client(PREFIXED).leave()
+        broker.retain([0], qos=0)
+        broker.write('mosquitto.conf', broker.configuration + 'queue_qos0_messages true\n')
+        broker.reload_files()
+        flood(broker, range(1, 100), qos=0)
+        assert named(broker.client().messages()) == prefixed(range(1, 100))
+        assert broker.counter('guessed') == 0
+
+
+def test_the_own_will_of_a_client_keeps_its_prefix_with_qos_0():
+    with PrefixBroker() as broker:
+        broker.client(PREFIXED, will=('s/1', b'{"v":1}', 0, 0)).disconnect(with_will=True)
+        assert broker.client().got() == prefixed([1])
+
+
+@pytest.mark.parametrize('limit', [10, 1000])
+@pytest.mark.parametrize('store', STORES)
+def test_copies_beyond_a_full_queue(limit, store):
+    with PrefixBroker(f'max_queued_messages {limit}\n', store=store) as broker:
+        broker.client(PREFIXED, 's/+').leave()
+        for first in 0, 1000:
+            flood(broker, range(first, first + 1000), qos=1)
+            assert broker.counter('remembered') <= limit + MARGIN + 80
+            broker.restart()
+        assert named(m for m in broker.client().messages() if m.subscription_id == 1) == prefixed(range(limit // 2))
+        assert broker.counter('guessed') == 0
+
+
+@pytest.mark.parametrize('qos', [0, 1])
+def test_a_long_queue_needs_no_guess(qos):
+    with PrefixBroker('queue_qos0_messages true\nmax_queued_messages 5000\n') as broker:
+        broker.client(PREFIXED).leave()
+        flood(broker, range(3000), qos)
+        assert 'dropped' not in broker.log()
+        broker.restart()
+        assert named(broker.client().messages()) == prefixed(range(3000))
+        assert broker.counter('guessed') == 0
+
+
+def test_live_copies_with_qos_0_that_an_acl_denies():
+    with restricted([400]) as broker:
+        client = broker.client(PREFIXED)
+        flood(broker, range(1000), qos=0)
+        assert broker.counter('remembered') < 40
+        assert client.got() == prefixed([400])
+
+
+@pytest.mark.parametrize('qos', [0, 1])
+def test_retained_messages_that_an_acl_denies_are_forgotten_at_the_next_message(qos):
+    with restricted([7]) as broker:
+        flood(broker, range(500), qos)
+        client = broker.client(PREFIXED)
+        broker.retain([7], qos)
+        assert client.got() == prefixed([7, 7])
+        assert broker.counter('remembered') == 2
+
+
+def test_denied_copies_make_a_queue_seem_full_so_later_ones_are_guessed():
+    with restricted([1, 499], 'max_queued_messages 10\n') as broker:
+        broker.client(PREFIXED, 's/+').leave()
+        flood(broker, range(500), qos=1)
+        assert broker.client().got() == [*prefixed([1, 499]), ('s/1', 1), ('s/499', 499)]
+        assert broker.counter('guessed') == 2
+
+
+def test_many_copies_with_qos_0_for_a_broken_connection_are_kept():
+    with PrefixBroker() as broker:
+        broker.client(PREFIXED, qos=0).socket.shutdown(socket.SHUT_RD)
+        broker.retain(range(100), qos=0)
+        assert named(broker.client().messages()) == prefixed(range(100))
+        assert broker.counter('guessed') == 0
+
+
+def test_a_connected_client_gets_guessed_prefixes_beyond_its_limit():
+    """Denied retained messages fill its model."""
+    with restricted(['a']) as broker:
+        flood(broker, range(2000), qos=1)
+        client = broker.client('?becomes&.v>2/s/a', '?.v>1/s/a', 's/#', window=1)
+        client.subscribe('?.v>0/+/a', 0)
+        broker.send('s/a', 0)
+        client.codes(*['s/#'] * 50)
+        broker.send('s/a', 1, 2, 3, 4, 0)
+        got = client.got()
+        alarm = '?becomes&.v>2/s/a', 3
+        assert got.count(alarm) in (1, 2), 'an alarm in doubt may be repeated'
+        assert [each for each in got if each != alarm] == [
+            *[('?.v>0/s/a', v) for v in (1, 2, 3, 4)],
+            *[('?.v>1/s/a', v) for v in (2, 3, 4)],
+            *[('s/a', v) for v in (0, 0, 1, 2, 3, 4)],
+        ]
+        assert broker.counter('guessed') > 0
+
+
+def test_damage_within_a_long_saved_queue_only_causes_guesses():
+    with PrefixBroker() as broker:
+        broker.client(PREFIXED).leave()
+        broker.retain(range(100))
+        broker.stop()
+        file = broker.folder / 'subscription-filter.jsonl'
+        file.write_text(file.read_text().replace('"queue":[[', '"queue":[[x'))
+        broker.start()
+        assert named(broker.client().messages()) == prefixed(range(100))
+        assert broker.counter('guessed') == 100
