@@ -492,6 +492,9 @@ static void test_a_start_without_memory_says_what_it_loses(void) {
         CHECK((readers[0].n_copies == 1 && readers[1].last == 2) ||
                   strstr(broker.log, "Error") != NULL || strstr(broker.log, "not restored") != NULL,
               "allocation %zu: %s", failing_at_start, broker.log);
+        publish("a", 3);
+        wait_for(15);
+        CHECK(readers[1].last == 3, "allocation %zu: a new message is lost", failing_at_start);
         world_unload();
     }
 }
