@@ -12,7 +12,7 @@
 void sparkplug_write_value(struct json_writer *out, const struct pb_field *value, enum sparkplug_type type,
                            bool is_command);
 
-/* The most that sparkplug_write_value adds outside a command. 0: only writing can tell, or whether the value is valid. */
+/* The most that sparkplug_write_value adds outside a command. 0: the value must be written, to measure or check it. */
 uint64_t sparkplug_most_value_bytes(const struct pb_field *value, enum sparkplug_type type);
 
 #endif

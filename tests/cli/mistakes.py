@@ -421,3 +421,14 @@ def test_day_numbers():
 def test_a_comma_that_number_reads():
     assert notes_on_cell('sql:NUMBER(.t) > 21', '"21,5"') == ''
     assert 'NUMBER(.t) reads it' in notes_on_cell('sql:NUMBER(.h) > 0 AND .t > 0', '"21,5"')
+
+
+def test_values_that_number_can_never_read():
+    for value in '"EUR 5"', '{"value":5}':
+        assert '.t is not a number like' in run('grep', 'sql:NUMBER(.t) > 0', text=f'{{"t":{value}}}\n').stderr
+    assert run('grep', 'sql:NUMBER(.t) > 0', text='{"t":"unavailable"}\n').stderr == ''
+
+
+def test_a_word_and_a_wrong_time_get_one_note():
+    notes = run('grep', 'sql:AGE(.t) > 5', text='{"t":"never"}\n{"t":"2026-13-45"}\n').stderr
+    assert notes.count('.t is not a time') == 1
