@@ -6,6 +6,7 @@ import pytest
 from connection import RETAIN_AS_PUBLISHED
 from prefix_broker import PrefixBroker, restricted, value_of
 from process import STORES
+from work_queue import COMMANDS
 
 PLAIN, PREFIXED, ALARM = 's/+', '?.v>=0/s/+', '?becomes&.v>=0/s/+'
 OPTIONS = 2 | RETAIN_AS_PUBLISHED  # those of Node-RED
@@ -172,6 +173,17 @@ def test_a_crowd_with_denied_retained_messages_takes_limited_memory_and_leaves_r
         assert broker.counter('remembered') <= MAX_COPIES
         assert routed(connect(broker, PLAIN, PREFIXED).messages()) == (30, 30)
         assert broker.counter('guessed') == 0
+
+
+@pytest.mark.parametrize('expiry_s', [0, 60])
+def test_a_client_that_is_kicked_in_its_subscribe_leaves_no_model(expiry_s):
+    with PrefixBroker(COMMANDS) as broker:
+        broker.retain(range(50))
+        broker.command('kick-at-subscribe c')
+        with pytest.raises(ConnectionError):
+            connect(broker, PLAIN, expiry_s=expiry_s)
+        broker.wait(MAX_IDLE_S + 1)
+        assert broker.counter('remembered') == 0
 
 
 def test_the_model_is_not_saved():
