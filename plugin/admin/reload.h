@@ -26,6 +26,7 @@ struct reload {
     bool is_rejected;   /* the last SIGHUP has found a mistake */
     bool is_for_some;   /* the plugin is loaded for some listeners, not for all clients */
     struct idle_entries idle;
+    uint64_t option_lines; /* hash_option_lines at the start */
 };
 
 /* How many entries of the config_file are in force. */
