@@ -514,3 +514,12 @@ def test_no_note_blames_the_format_of_a_type_without_members():
     for _ in range(3):  # each takes a turn of the broker's loop
         site.device.ping()
     assert '.v is missing' in site.broker.log() and 'not a JSON' not in site.broker.log()
+
+
+def test_a_list_arrives_whole_after_another_client_has_read_a_part_of_it():
+    site = Site()
+    payload = f(2, 1) + f(17, f(2, 3) + f(5, 4))
+    other = site.connect('t/1?get:.count&.many[*].count>0')
+    site.publish(payload)
+    assert len(got(other)) == 1
+    assert [json.loads(text)[0]['id'] for text in site.play('get:.many', payload)] == [4]

@@ -388,3 +388,16 @@ def test_without_the_list_of_restored_subscriptions_it_is_refused(monkeypatch):
         client = broker.client()
         assert client.codes('?.v>0/u', 't', '?.v>0/u') == [REFUSED, 1, 1]
         assert 'could not list' in broker.log()
+
+
+def test_no_tag_arrives_although_the_broker_reuses_the_memory_of_properties():
+    with PrefixBroker() as broker:
+        client = broker.client()
+        client.codes('?every:1s/t', 'u', options=0)
+        broker.send('t', 0)
+        for n in range(1, 9):
+            broker.send('t', n)
+            broker.publisher.ping(mqtt.publication('u', b'0', [('k', 'v')] * (1 + n % 2)))
+            broker.wait(2)
+            broker.send('t', n)
+            assert {message.subscription_id for message in client.messages()} == {0}

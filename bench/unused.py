@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the plugin costs if no client has a filter. The exit status is 1 if a row is above its limit.
+
+single   CPU time for messages that come one at a time, beside no plugin. Each has one subscriber. The brokers take
+         turns, and the median of the rounds' ratios counts. A second broker without a plugin shows the noise.
+counted  instructions for a message with five User Properties and 200 subscribers, beside the empty plugin; and for a TICK
+"""
+
+import argparse
+import os
+import statistics
+import sys
+import time
+from contextlib import ExitStack
+
+from lib.rig import PUBLISH, CountedMosquitto, Mosquitto, StoppedClocks, message, prepare, reading
+
+SINGLE_LIMIT, FAN_OUT_LIMIT = 1.08, 1.03
+ALLOW_ALL = ['plugin_opt_one_in 1']  # for the empty plugin
+PROPERTIES = [(f'key{i}', f'value{i}') for i in range(5)]
+
+
+def time_singles(broker: Mosquitto, n: int) -> float:
+    subscriber = broker.connect('subscriber', ['h/#'])
+    start = broker.cpu_us()
+    for i in range(n):
+        broker.publisher.socket.sendall(message(f'h/{i}', {'t': 21.5, 'battery': 90}))
+        subscriber.receive(PUBLISH)
+        time.sleep(0.0003)  # the broker falls asleep
+    cost = (broker.cpu_us() - start) / n
+    subscriber.close()
+    return cost
+
+
+def single(arguments: argparse.Namespace) -> bool:
+    plugins = {'no plugin': None, 'this plugin': arguments.plugin, 'no plugin again': None}
+    if arguments.old:
+        plugins['the old build'] = arguments.old
+    with ExitStack() as stack:
+        brokers = {name: Mosquitto(stack, [arguments.mosquitto], plugin) for name, plugin in plugins.items()}
+        brokers['the empty plugin'] = Mosquitto(stack, [arguments.mosquitto], arguments.floor, settings=ALLOW_ALL)
+        n_rounds = 1 if arguments.smoke else 61
+        rounds = [{name: time_singles(broker, 250) for name, broker in brokers.items()} for _ in range(n_rounds)]
+    ratios = {name: statistics.median(costs[name] / costs['no plugin'] for costs in rounds) for name in brokers}
+    for name, ratio in ratios.items():
+        print(f'{name:18} {statistics.median(costs[name] for costs in rounds):5.1f} µs, {ratio:.3f} times no plugin')
+    return ratios['this plugin'] <= SINGLE_LIMIT
+
+
+def count_fan_out(command: list[str], plugin: str, settings: list[str]) -> float:
+    """For each copy."""
+    n = 200
+    messages = [message('t', reading(i), PROPERTIES) for i in range(20)]
+    with ExitStack() as stack:
+        broker = CountedMosquitto(stack, command, plugin, [['t']] * n, settings=settings)
+        instructions = min(broker.publish(messages) for _ in range(2))
+        broker.expect(2 * n * len(messages))
+    return instructions / n
+
+
+def count_tick(mosquitto: str, plugin: str) -> float:
+    """In the plugin, for the TICK after a single message."""
+    n = 300
+    with ExitStack() as stack:
+        command = ['--toggle-collect=on_tick', os.path.abspath(mosquitto)]
+        broker = CountedMosquitto(stack, command, plugin, launcher=StoppedClocks(stack).launcher)
+        instructions = min(time_singles(broker, n) for _ in range(2))
+    return instructions
+
+
+def count(mosquitto: str, plugin: str) -> dict[str, float]:
+    """In the plugin, for budget.py."""
+    command = ['--toggle-collect=on_acl_check', '--toggle-collect=on_message_out', mosquitto]
+    return {'unused/copy': count_fan_out(command, plugin, []), 'unused/tick': count_tick(mosquitto, plugin)}
+
+
+def counted(arguments: argparse.Namespace) -> bool:
+    ours = count_fan_out([arguments.mosquitto], arguments.plugin, [])
+    ratio = ours / count_fan_out([arguments.mosquitto], arguments.floor, ALLOW_ALL)
+    print(f'a copy: {ours:.0f} instructions, {ratio:.3f} times the empty plugin; the limit is {FAN_OUT_LIMIT}')
+    print(f'a TICK: {count_tick(arguments.mosquitto, arguments.plugin):.0f} instructions in the plugin')
+    return ratio <= FAN_OUT_LIMIT
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (single, counted)}
+    arguments = prepare(__doc__, list(parts), paths={'old': 'another build of the plugin, for single'})
+    failures = [name for name in arguments.names if not parts[name](arguments)]
+    if failures and not arguments.smoke:
+        sys.exit('beyond the limit: ' + ', '.join(failures))
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An unused plugin skips TICKs, but does nothing later for that."""
+
+import mqtt
+import pytest
+from work_queue import WorkQueue
+
+
+def let_it_rest(broker):
+    """The state file is synced in a thread, a second after the start. A slow disk only makes a test prove less."""
+    for _ in range(3):
+        broker.wait(1)
+
+
+def test_the_first_filter_gets_its_note_at_once():
+    with WorkQueue() as broker:
+        client = broker.worker('c')
+        let_it_rest(broker)
+        broker.unread_log.read()
+        client.subscribe('orders?.state=on,off', 1)
+        broker.settle()
+        assert '.state' in broker.unread_log.read()
+
+
+@pytest.mark.parametrize('step_ms', [1000, -1000])
+def test_counters_follow_the_wall_clock(step_ms):
+    with WorkQueue('plugin_opt_sys_interval 1\n') as broker:
+        client = broker.worker('c', '$SYS/broker/subscription-filter/#')
+        let_it_rest(broker)
+        client.ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription(['orders?sql:('], 1)), mqtt.SUBACK)
+        broker.settle()
+        client.messages()
+        broker.clocks.step_wall_clock(step_ms)
+        broker.settle()
+        assert any('refused' in message.topic for message in client.messages())
+
+
+def test_the_state_file_is_checked_at_each_second_of_the_monotonic_clock():
+    with WorkQueue() as broker:
+        broker.clocks.pass_time(900)
+        broker.clocks.step_wall_clock(100)
+        let_it_rest(broker)
+        broker.unread_log.read()
+        (broker.folder / 'subscription-filter.jsonl').unlink()
+        broker.clocks.pass_time(100)
+        broker.settle()
+        assert 'state file' in broker.unread_log.read()
+
+
+def test_a_rule_logs_its_first_denial_at_once():
+    with WorkQueue(rules=[{'name': 'small', 'topic': 'orders', 'write': '.n < 5'}]) as broker:
+        broker.publish([{'n': 1}])
+        let_it_rest(broker)
+        broker.unread_log.read()
+        broker.publish([{'n': 9}], qos=0)
+        broker.settle()
+        assert 'small' in broker.unread_log.read()
