@@ -523,3 +523,12 @@ def test_a_list_arrives_whole_after_another_client_has_read_a_part_of_it():
     site.publish(payload)
     assert len(got(other)) == 1
     assert [json.loads(text)[0]['id'] for text in site.play('get:.many', payload)] == [4]
+
+
+@pytest.mark.parametrize('other', ['x', 'x?.level=1'])
+def test_the_note_on_a_forgotten_dot_does_not_depend_on_other_clients(other):
+    site = Site('plugin_opt_notes messages')
+    site.device.subscribe(other)
+    client = site.connect('$SYS/broker/subscription-filter/notes/me', 't/1?count>1', name='me')
+    site.publish(f(2, 5))
+    assert b'its payload has .count' in await_payloads(client, 1)[0]
