@@ -13,13 +13,13 @@ enum { NUMBER_BYTES = 40 };
 /* ---- strings ---- */
 
 /* Whether it is ASCII and needs no escape. Bytes outside ASCII have a negative code. */
-static bool is_plain(char c) {
+static bool is_verbatim(char c) {
     const signed char code = (signed char)c;
     return (code > '"' && code != '\\') || code == ' ' || code == '!';
 }
 
-/* Tests eight bytes at once. If one is not plain, it or one of the differences has its highest bit set. */
-bool writer_is_plain(struct sf_text text) {
+/* Tests eight bytes at once. If one is not verbatim, it or one of the differences has its highest bit set. */
+bool writer_is_verbatim(struct sf_text text) {
     const uint64_t ones = UINT64_MAX / 255;
     const uint64_t filler = ones * 'a' ^ sf_text_word("aaaaaaaa", text.bytes); /* after a short text */
     uint64_t signs = 0;
@@ -40,7 +40,7 @@ static void add_escape(struct json_writer *out, char c) {
     }
 }
 
-/* Add a character that is not plain. Returns its length. */
+/* Add a character that is not verbatim. Returns its length. */
 static size_t add_special(struct json_writer *out, const char *text, size_t left, bool is_name) {
     uint32_t code;
     const size_t bytes = sf_utf8_next(text, left, &code);
@@ -61,7 +61,7 @@ __attribute__((always_inline)) static inline void add_quoted(struct json_writer 
     writer_add(out, "\"");
     for (size_t at = 0; at < text.bytes && !out->fault.is_set;) {
         const size_t start = at;
-        while (at < text.bytes && is_plain(text.data[at])) {
+        while (at < text.bytes && is_verbatim(text.data[at])) {
             at++;
         }
         writer_add_bytes(out, text.data + start, at - start);

@@ -160,10 +160,10 @@ static int32_t quality_of(const struct decoder *decoder, const struct sparkplug_
                                          : sparkplug_read_quality(metric, &decoder->out->fault);
 }
 
-/* How much to write of a metric, if the object around it has the extent `outer`. A name that is not plain may be
+/* How much to write of a metric, if the object around it has the extent `outer`. A name that is not verbatim may be
  * invalid, or be spelt differently in a path. */
 static enum sf_extent extent_of(const struct decoder *decoder, enum sf_extent outer, struct sf_text name) {
-    if (outer <= SF_EXTENT_SEARCHED || !writer_is_plain(name)) {
+    if (outer <= SF_EXTENT_SEARCHED || !writer_is_verbatim(name)) {
         return SF_EXTENT_WHOLE;
     }
     return sf_choice_extent(decoder->out->choice, sf_choice_hash(name));
