@@ -811,7 +811,7 @@ static void test_asking_the_rules(void) {
 
 /* ---- the file ------------------------------------------------------------------------------------------------------- */
 
-/* tests/rules has all of them. */
+/* tests/common/config/test_rules_file.c has all of them. */
 static void test_bad_rules(void) {
     static const struct {
         const char *rules, *logged;
