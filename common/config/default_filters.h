@@ -47,11 +47,7 @@ struct default_filters *default_filters_read(const json_t *value, const struct s
 /* NULL is allowed. */
 void default_filters_free(struct default_filters *default_filters);
 
-/* Name the client that default_filter_is_for_client asks about. Both texts are borrowed until the next call; `username` can be NULL. */
-void default_filters_set_client(const struct default_filters *default_filters, const char *username,
-                                const char *clientid);
-
-/* Whether a default filter is for the client of default_filters_set_client. */
+/* Whether a default filter is for the client of the last search. */
 bool default_filter_is_for_client(const struct default_filters *default_filters, const struct default_filter *entry);
 
 /* The first entry that fits a subscription to `topic` by this client; its filter can be NULL. NULL: no entry fits. */

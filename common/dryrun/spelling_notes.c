@@ -9,7 +9,7 @@
 /* Where the advice of a note begins: at "write" or "written". The length of the note: it has none. */
 static size_t find_advice(struct sf_text note) {
     size_t at = 0;
-    while (at < note.bytes && !sf_text_starts_with((struct sf_text){note.data + at, note.bytes - at}, " writ")) {
+    while (at < note.bytes && !sf_text_starts_with(sf_text_from(note, at), " writ")) {
         at++;
     }
     return at;

@@ -35,6 +35,11 @@ static inline void sf_buffer_add_char(struct sf_buffer *buffer, char c) {
     sf_buffer_add(buffer, &c, 1);
 }
 
+/* sf_buffer_add as an sf_write_fn. */
+static inline void sf_buffer_write(void *buffer, const char *text, size_t bytes) {
+    sf_buffer_add((struct sf_buffer *)buffer, text, bytes);
+}
+
 /* Adds text like printf. */
 void sf_buffer_print(struct sf_buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -3,10 +3,6 @@
 
 enum { MAX_BYTES = 64, GROUP_DIGITS = 3 };
 
-static struct sf_text skip(struct sf_text text, size_t bytes) {
-    return (struct sf_text){text.data + bytes, text.bytes - bytes};
-}
-
 static size_t count_digits(struct sf_text text) {
     size_t n = 0;
     while (n < text.bytes && sf_is_digit(text.data[n])) {
@@ -17,7 +13,7 @@ static size_t count_digits(struct sf_text text) {
 
 static struct sf_text without_sign(struct sf_text text) {
     const bool has_sign = sf_text_starts_with(text, "-") || sf_text_starts_with(text, "+");
-    return has_sign ? skip(text, 1) : text;
+    return has_sign ? sf_text_from(text, 1) : text;
 }
 
 /* For an unsigned number like 21,5, the number of digits after the comma. Otherwise 0. */
@@ -26,7 +22,7 @@ static size_t count_comma_decimals(struct sf_text text) {
     if (whole == 0 || whole == text.bytes || text.data[whole] != ',') {
         return 0;
     }
-    return count_digits(skip(text, whole + 1));
+    return count_digits(sf_text_from(text, whole + 1));
 }
 
 bool sf_quantity_is_ambiguous(struct sf_text text) {
@@ -55,7 +51,7 @@ static bool is_unit(struct sf_text unit) {
 
 static struct sf_number parse_before_unit(struct sf_text text) {
     const struct sf_text digits = without_sign(text);
-    const struct sf_text unit = skip(digits, sf_number_scan(digits, &(bool){false}));
+    const struct sf_text unit = sf_text_from(digits, sf_number_scan(digits, &(bool){false}));
     if (sf_text_starts_with(digits, "0x") || sf_text_starts_with(digits, "0X") ||
         !is_unit(sf_text_trim(unit))) {
         return sf_number_none();

@@ -68,6 +68,17 @@ static inline bool sf_text_has(struct sf_text text, char c) {
     return text.bytes > 0 && memchr(text.data, c, text.bytes) != NULL;
 }
 
+/* The text from the offset `at` on, which is at most its length. */
+static inline struct sf_text sf_text_from(struct sf_text text, size_t at) {
+    return (struct sf_text){text.data + at, text.bytes - at};
+}
+
+/* The text before its first `c`, or all of it. */
+static inline struct sf_text sf_text_before(struct sf_text text, char c) {
+    const char *end = text.bytes == 0 ? NULL : (const char *)memchr(text.data, c, text.bytes);
+    return (struct sf_text){text.data, end == NULL ? text.bytes : (size_t)(end - text.data)};
+}
+
 static inline struct sf_text sf_text_trim(struct sf_text text) {
     while (text.bytes > 0 && sf_is_space(text.data[0])) {
         text.data++;

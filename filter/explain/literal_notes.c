@@ -258,7 +258,7 @@ static struct sf_text take_alternative(struct choice *choice, struct sf_text *re
             ((is_comma || rest->data[0] == '|') && sf_text_has(choice->written, rest->data[0]))) {
             blame(choice,
                   is_comma ? "a comma is part of the value" : "| and OR are part of the value");
-            *rest = (struct sf_text){rest->data + bytes, rest->bytes - bytes};
+            *rest = sf_text_from(*rest, bytes);
             return (struct sf_text){all.data, all.bytes - rest->bytes - bytes};
         }
     }

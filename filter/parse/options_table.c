@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/parse/options_table.h"
 
-#include "filter/base/subscription.h"
-
 enum { MEMORIES = BIT(EVERY) | BIT(CHANGED) | BIT(BECOMES) | BIT(SILENT) | BIT(SPIKE) };
 
 #define AGGREGATE(word)                                                                            \
@@ -116,9 +114,7 @@ size_t sf_option_operator(struct sf_text clause) {
 }
 
 struct sf_text sf_option_name(struct sf_text clause) {
-    const char *colon = clause.bytes == 0 ? NULL : memchr(clause.data, ':', clause.bytes);
-    return (struct sf_text){clause.data,
-                            colon == NULL ? clause.bytes : (size_t)(colon - clause.data)};
+    return sf_text_before(clause, ':');
 }
 
 bool sf_option_is_clause(struct sf_text clause) {

@@ -9,7 +9,6 @@
 #include "common/util/json_text.h"
 #include "plugin/access/permissions.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

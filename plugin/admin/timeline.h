@@ -8,7 +8,6 @@
 #include "plugin/admin/trial.h"
 
 #include <stdbool.h>
-#include <stdint.h>
 
 #include <jansson.h>
 

@@ -2,7 +2,6 @@
 #include "plugin/broker/log.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

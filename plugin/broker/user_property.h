@@ -9,7 +9,6 @@
 #include "filter/subfilter.h"
 #include "plugin/broker/broker.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct user_property {

@@ -13,7 +13,6 @@
 #include "filter/base/text.h"
 #include "plugin/message/message.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -23,7 +23,7 @@ static bool is_dash_a_topic(struct sf_text line, size_t at) {
         line.data[end] != '\t') {
         return false;
     }
-    const struct sf_text rest = sf_text_trim((struct sf_text){line.data + end, line.bytes - end});
+    const struct sf_text rest = sf_text_trim(sf_text_from(line, end));
     if (sf_text_starts_with(rest, "{") || sf_text_starts_with(rest, "[")) {
         return !sf_text_starts_with(rest, "{\"tst\":\"");
     }
@@ -41,7 +41,7 @@ static size_t skip_separator(struct sf_text line, size_t at) {
 
 struct log_prefix log_prefix_read(struct sf_text line) {
     const bool has_brackets = sf_text_starts_with(line, "[");
-    const struct sf_text stamp = {line.data + has_brackets, line.bytes - has_brackets};
+    const struct sf_text stamp = sf_text_from(line, has_brackets);
     struct log_prefix prefix = {0};
     size_t end = log_time_read_prefix(stamp, &prefix.time);
     /* A number such as -1200 at the end of the line is the payload, not a zone. Read the time without it. */
@@ -104,7 +104,7 @@ const char *log_prefix_guess_separator(struct sf_text text) {
         if (!is_one_of(text.data[at], " :;,")) {
             continue; /* a shortcut, because this runs for every line */
         }
-        const struct sf_text rest = {text.data + at, text.bytes - at};
+        const struct sf_text rest = sf_text_from(text, at);
         for (size_t i = 0; i < sizeof separators / sizeof separators[0]; i++) {
             if (!sf_text_starts_with(rest, separators[i])) {
                 continue;

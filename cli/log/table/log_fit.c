@@ -7,10 +7,6 @@
 
 /* ---- texts ---- */
 
-static struct sf_text after(struct sf_text text, size_t bytes) {
-    return (struct sf_text){text.data + bytes, text.bytes - bytes};
-}
-
 /* The text before the first space or separator. */
 static struct sf_text first_word(struct sf_text text) {
     size_t n = 0;
@@ -128,11 +124,11 @@ static enum log_fit fit_divided_time(const struct log_header *header, struct sf_
         return FIT_ROW; /* 2026-01-05,08:00:00 */
     }
     /* In 08:00:00,230 V the second cell only looks like milliseconds. */
-    const struct sf_text rest = after(row, prefix->bytes), word = first_word(rest);
+    const struct sf_text rest = sf_text_from(row, prefix->bytes), word = first_word(rest);
     const bool is_unit = log_time_is_stamp(cells_at(&header->syntax, row, 0)) &&
                          sf_text_equal(prefix->separator, (struct sf_text){" ", 1}) &&
                          !strchr("0123456789+-{[\"", rest.data[0]) &&
-                         !sf_text_starts_with(after(rest, word.bytes), " ");
+                         !sf_text_starts_with(sf_text_from(rest, word.bytes), " ");
     if (!is_unit) {
         return FIT_FOREIGN;
     }
@@ -153,7 +149,7 @@ static enum log_fit fit_time(const struct log_header *header, struct sf_text row
                              struct sf_text first) {
     const struct log_prefix prefix = log_prefix_read(first);
     if (prefix.bytes > 0) { /* something follows the time in its cell */
-        const struct sf_text rest = after(first, prefix.bytes);
+        const struct sf_text rest = sf_text_from(first, prefix.bytes);
         const bool is_fraction = sf_text_equal(prefix.separator, (struct sf_text){",", 1}) &&
                                  sf_number_parse(rest).kind == SF_NUMBER_INTEGER;
         const bool has_separator =
@@ -184,7 +180,7 @@ static enum log_fit fit_no_time(const struct log_header *header, struct sf_text 
         const bool names_topic =
             log_header_has(header, ROLE_TOPIC) && header->rank >= HEADER_LIKELY;
         const bool has_time_in_payload =
-            log_prefix_read(after(row, first_word(row).bytes + 1)).bytes > 0;
+            log_prefix_read(sf_text_from(row, first_word(row).bytes + 1)).bytes > 0;
         if (begins_with_levels(header->line) || has_time_in_payload ||
             (!names_topic && !has_stamp(header, row))) {
             return FIT_UNCLEAR;
