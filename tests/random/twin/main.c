@@ -226,6 +226,10 @@ static void begin(void) {
 static bool end(void) {
     run.published += run.n_messages;
     end_visits();
+    /* If a broker stopped before it noticed the admin's end, it would check the admin's access to its last log line. */
+    for (enum side side = 0; side < SIDES && !run.failed; side++) {
+        wire_disconnect(&run.admins[side], 0, NULL);
+    }
     close_connections();
     const bool counts = run.is_indexed && run.has_plugin && run.kind == NULL && !has(ROLES);
     if (counts) {
