@@ -73,6 +73,11 @@ def test_a_partly_repaired_failure_is_old(sort):
     assert sort(ALSO_LEAKS)[:2] == (0, 1)
 
 
+def test_a_failure_that_the_release_has_now_and_then_is_old(sort, tmp_path):
+    fails_second_time = ['sh', '-c', 'mkdir "$0" || echo "$TEST_PLUGIN"', str(tmp_path / 'played')]
+    assert sort(LOSES, command=fails_second_time)[:2] == (0, 1)
+
+
 NEW = {
     'the release passes': (PASSES, {}),
     'the release loses another message': (LOSES.replace('3', '2'), {}),

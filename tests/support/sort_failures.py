@@ -22,6 +22,7 @@ from typing import Any, NamedTuple
 import builds
 
 MAX_OLD_PERCENT = 1
+MAX_REPLAYS = 10  # some histories fail only now and then
 REPLAY_TIMEOUT_S = 1800
 SHOWN_CHARACTERS = 200
 
@@ -86,11 +87,12 @@ def faults_with(module: str, test: Test, history: History) -> set[str]:
     return {fault for case in read_cases(output) if case.history == history for fault in case.faults}
 
 
-def is_old(test: Test, case: Case, find_module: Callable[[], str]) -> bool:
+def is_old(test: Test, case: Case, find_module: Callable[[], str], n_replays: int) -> bool:
     if not case.history or not case.faults:
         return False
     try:
-        return set(case.faults) <= faults_with(find_module(), test, case.history)
+        module = find_module()
+        return any(set(case.faults) <= faults_with(module, test, case.history) for _ in range(n_replays))
     except (builds.MissingCommit, OSError, subprocess.TimeoutExpired) as error:
         print(f'The last release cannot repeat "{case.title}", so it counts as new: {error}', file=sys.stderr)
         return False
@@ -111,7 +113,8 @@ def main(logs: list[str], find_module: Callable[[], str] = last_release) -> int:
     old, new = [], []
     for test, case in cases:
         if not case.has_passed:
-            (old if is_old(test, case, find_module) else new).append(describe(test, case))
+            n_replays = 1 if new else MAX_REPLAYS  # one new fault can fail hundreds of histories
+            (old if is_old(test, case, find_module, n_replays) else new).append(describe(test, case))
     n_histories = sum(case.history is not None for _, case in cases)
     has_too_many = 100 * len(old) > MAX_OLD_PERCENT * n_histories
     heading = f'Failures that the last release has too: {len(old)} of {n_histories} random histories'
