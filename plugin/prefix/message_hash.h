@@ -10,6 +10,7 @@
 
 #include "plugin/broker/broker.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 uint32_t message_hash_sample(const char *topic, const void *payload, uint32_t payload_bytes);
@@ -19,6 +20,11 @@ uint64_t message_hash(const struct mosquitto_evt_acl_check *check);
 
 static inline uint32_t message_hash_sample_of(uint64_t hash) {
     return (uint32_t)hash;
+}
+
+/* Whether two hashes can be of one message. The earlier one may be only a sample. */
+static inline bool message_hash_matches(uint64_t earlier, uint64_t later) {
+    return earlier == later || earlier == message_hash_sample_of(later);
 }
 
 #endif

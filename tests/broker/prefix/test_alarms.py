@@ -95,6 +95,20 @@ def test_a_cut_long_after_the_alarm_and_a_second_one_during_its_repeat(entries, 
         assert len(router.calls(entries[1])) == 1
 
 
+def test_a_cut_in_the_handshake_of_a_plain_copy_and_another_during_an_alarm_with_qos_1():
+    with PrefixBroker() as broker:
+        router = Router(broker, 's/+', ALARM, window=1)
+        router.client.subscribe(ALARM, 1, 2)
+        broker.send('s/1', 30, qos=2)
+        router.cut(0)
+        router.resume()
+        router.client.ping()
+        assert router.client.take(set()) == [], 'it only completes the handshake'
+        router.cut()
+        router.finish()
+        assert len(router.calls()) == 1
+
+
 def test_more_alarms_in_flight_than_the_plugin_remembers_copies():
     with PrefixBroker() as broker:
         router = Router(broker, 's/+', '?becomes&per:.id&.v>25/s/+')

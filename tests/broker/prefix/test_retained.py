@@ -132,6 +132,37 @@ def test_plain_copies_that_a_full_queue_has_dropped_take_no_later_prefix(pause_s
         assert routed(client.messages()) == (0, 100 - least)
 
 
+def test_a_plain_copy_that_a_full_queue_has_dropped_takes_no_prefix_after_a_reconnect():
+    with PrefixBroker('max_queued_messages 20\n') as broker:
+        broker.retain(range(100))
+        client = connect(broker, PLAIN)
+        client.messages()
+        client.ping(request('?.v>=90/s/+'))
+        assert routed(connect(broker).messages()) == (0, 10)
+
+
+def test_a_second_reconnect_during_a_backlog_with_several_copies_of_each_message():
+    with PrefixBroker() as broker:
+        broker.retain(range(30))
+        connect(broker, PLAIN, PLAIN, PLAIN)
+        client = connect(broker, '?.v<10/s/+')
+        messages = client.take(set())
+        client.ping()
+        messages += client.take(set())
+        for message in client.unacknowledged()[:10]:
+            client.acknowledge(message)
+            messages.append(message)
+        assert routed(messages + connect(broker).messages()) == (90, 10)
+
+
+def test_a_restart_while_both_copies_are_queued():
+    with PrefixBroker() as broker:
+        broker.retain(range(50))
+        connect(broker, PLAIN, '?.v>=10/s/+')
+        broker.restart()
+        assert routed(connect(broker).messages()) == (50, 40)
+
+
 # ---- clients without a prefix ----
 
 
