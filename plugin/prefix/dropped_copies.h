@@ -12,7 +12,7 @@
 struct dropped_copies {
     bool knows_qos0;
     bool drops_qos0;    /* queue_qos0_messages is off */
-    uint32_t n_fitting; /* a queue holds at least so many copies, … */
+    uint32_t n_fitting; /* a queue holds at least this many copies, … */
     bool is_limit;      /* … and no more */
     uint32_t longest;   /* the most queued copies in the model of an offline client */
 };

@@ -57,3 +57,12 @@ def test_with_overlap_that_needs_acknowledgements_in_order(seed):
     with PrefixBroker('upgrade_outgoing_qos true\n' if seed % 2 else '') as broker:
         entries = ['s/+', '?.v>1/s/+', '?.v<3/s/#']
         play(broker, random.Random(seed), entries, [0, 1, 1], [broker.restart], is_in_order=True)
+
+
+def test_a_reply_reaches_the_device_only_without_the_prefix():
+    with PrefixBroker() as broker:
+        device, client = broker.client('s/1/set', name='device'), broker.client('?.v>0/s/+')
+        broker.send('s/1', 1)
+        topic = client.messages()[0].topic
+        client.ping(mqtt.publication(topic + '/set', b'1') + mqtt.publication(topic.split('/', 1)[1] + '/set', b'2'))
+        assert device.got() == [('s/1/set', 2)]
