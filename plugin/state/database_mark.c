@@ -59,26 +59,26 @@ static void log_loss(const char *path, const char *id) {
 
 void database_mark_check(struct database_mark *mark, const struct state *state) {
     const char *named = named_client();
-    if (named == NULL || state->path == NULL) {
+    if (named == NULL || !state->tombstones.has_database) {
         return;
     }
-    char id[sizeof mark->to_mention];
+    char id[LONG_ID_BYTES + 1];
     snprintf(id, sizeof id, "%s", named);
     mark->shows_loss = access(state->path, F_OK) != 0 || (has_subscriptions(id) && is_unknown(state, id));
     if (mark->shows_loss) {
         log_loss(state->path, id);
-    } else if (mosquitto_client(id) != NULL) {
-        memcpy(mark->to_mention, id, sizeof id);
     }
     /* The broker would now let the restored mark expire, and log that. A start that fails must still save one. */
     (void)mosquitto_persist_client_delete(mark_id);
     name_client(id);
 }
 
-void database_mark_start(struct database_mark *mark, const struct state *state, const struct subscriptions *all) {
-    mark->is_needed = state->tombstones.has_database;
-    if (mark->to_mention[0] != '\0' && session_find_by_id(all, mark->to_mention) == NULL) {
-        state_file_mention_client(state->file, mark->to_mention);
+/* The start has rewritten the state file. It must still mention the named client, because a crash before the broker's
+ * next save brings the same mark back. */
+void database_mark_start(const struct database_mark *mark, const struct state *state, const struct subscriptions *all) {
+    const char *id = named_client();
+    if (id != NULL && !mark->shows_loss && session_find_by_id(all, id) == NULL) {
+        state_file_mention_client(state->file, id);
     }
 }
 

@@ -19,12 +19,7 @@
 /* Empty when zeroed. */
 struct database_mark {
     bool shows_loss;      /* at this start; until resetStats */
-    bool is_needed;       /* sessions are saved in mosquitto.db, and filters in a state file */
     time_t searched_at_s; /* when all sessions were last searched for one to name */
-
-    /* The client that the restored mark has named, or "". A start rewrites the state file, which must still mention
-     * that client: a crash before the broker's next save brings the same mark back. */
-    char to_mention[LONG_ID_BYTES + 1];
 
     /* At the last update: */
     time_t updated_at_s;
@@ -37,9 +32,10 @@ struct database_mark {
 void database_mark_check(struct database_mark *mark, const struct state *state);
 
 /* Call this at the first TICK, after state_file_start. */
-void database_mark_start(struct database_mark *mark, const struct state *state, const struct subscriptions *all);
+void database_mark_start(const struct database_mark *mark, const struct state *state, const struct subscriptions *all);
 
-/* Add, change or remove the mark. Call this at each TICK if it `is_needed`. After a failure, the next second tries again. */
+/* Add, change or remove the mark. Call this at each TICK if the broker saves to mosquitto.db. A change that fails is
+ * tried again a second later. */
 void database_mark_tick(struct database_mark *mark, const struct subscriptions *all, time_t now_s);
 
 #endif

@@ -6,6 +6,8 @@ import os
 import random
 import re
 import signal
+import sqlite3
+from contextlib import closing
 
 import builds
 import mqtt
@@ -181,6 +183,16 @@ def test_crashes_after_a_filter_has_ended_are_quiet(text, change):
             assert site.problems() == 0
 
 
+def test_crashes_are_quiet_if_all_sessions_expire():
+    with Site('persistent_client_expiration 1d\n') as site:
+        site.worker('c', UNSHARED)
+        site.save()
+        site.worker('c', 'orders')
+        for _ in range(2):
+            site.restart(crashes=True)
+            assert site.problems() == 0
+
+
 def test_a_crash_after_a_default_filter_was_taken_away_is_quiet():
     with Site(rules=[]) as site:
         site.write('rules.json', json.dumps({'subscriptions': [{'name': 'd', 'topic': '#', 'filter': '.amount>100'}]}))
@@ -287,6 +299,21 @@ def test_without_the_plugin_the_mark_is_gone_before_a_client_connects():
         site.save()
         assert f'Expiring client {MARK}' in site.log()
         assert MARK.encode() not in (site.folder / DATABASE).read_bytes()
+
+
+def test_the_mark_vanishes_after_a_conversion_for_persist_sqlite():
+    with Site(store='sqlite') as site:
+        site.worker('c', 'orders')
+        site.worker('mark', user='subscription-filter for c').leave()
+        site.settle()
+        site.stop()
+        with closing(sqlite3.connect(site.folder / 'mosquitto.sqlite3')) as database, database:
+            database.execute("UPDATE clients SET client_id=?, session_expiry_time=1 WHERE client_id='mark'", [MARK])
+        site.start()
+        assert site.problems() == 0
+        site.wait(2)
+        site.restart()
+        assert site.log().count(f'Expiring client {MARK}') == 1
 
 
 def test_there_is_no_mark_without_a_state_file():
