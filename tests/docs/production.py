@@ -101,7 +101,9 @@ class Site:
         self.start()
 
     def stop(self):
+        client = self.connect('monitor', expiry_s=0)  # Mosquitto forgets a SIGTERM that directly follows its start
         self.broker.process.terminate()
+        client.socket.close()  # wakes a broker that was about to sleep
         self.broker.await_exit()
 
     def troubles(self):
