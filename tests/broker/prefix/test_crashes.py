@@ -131,6 +131,18 @@ def test_an_alarm_whose_plain_copy_was_acknowledged(store, topic_filter):
         assert ('?becomes&.v>5/t', 9) in got_after_return(broker)
 
 
+def test_a_saved_alarm_of_a_sole_subscription_is_not_repeated():
+    with PrefixBroker() as broker:
+        client = broker.client('?becomes&.v>5/t')
+        broker.send('t', 9)
+        assert client.got() == [('?becomes&.v>5/t', 9)]
+        client.leave()
+        broker.save()
+        broker.wait(2)
+        broker.crash()
+        assert got_after_return(broker) == []
+
+
 def test_queued_alarms_beside_a_plain_subscription_with_qos_0():
     with PrefixBroker() as broker:
         client = broker.client('?becomes&.v>5/t')
