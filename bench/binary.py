@@ -50,6 +50,10 @@ def fleet(value: int, n: int = 28) -> bytes:
     return f(1, value) + f(2, b'depot') + b''.join(f(3, vehicle(r, load)) for load in [1] * (n - 1) + [value])
 
 
+def among(other_fields: bytes, value: int) -> bytes:
+    return fleet(value) if value % 8 == 1 else f(1, value) + other_fields
+
+
 def floats(value: int) -> bytes:
     r = Random(value)
     return f(1, value) + f(4, struct.pack('<500f', *(r.uniform(-9, 9) for _ in range(500))))
@@ -85,7 +89,9 @@ STEADY = {
     'get:.': Load('get:.'),
     'get:. after [*]': Load('get:.&.vehicles[*].load>0'),
     'get:. after a whole list': Load('get:.&' + WHOLE_LIST),
-    'the same among small messages': Load('get:.&' + WHOLE_LIST, lambda v: fleet(v) if v % 8 == 1 else f(1, v)),
+    'the same among small messages': Load('get:.&' + WHOLE_LIST, partial(among, b'')),
+    'the same among unknown fields': Load('get:.&' + WHOLE_LIST, partial(among, f(99, b'x' * 2400))),
+    'the same among long texts': Load('get:.&' + WHOLE_LIST, partial(among, f(2, b'x' * 7000))),
     'except: a list': Load('changed&except:.vehicles&.level>0'),
     'damaged at the end': Load('.level>50', lambda value: fleet(value) + f(3, b'\x08')),
     'damaged after a whole list': Load(WHOLE_LIST, lambda value: fleet(value) + f(4, b'1')),
