@@ -18,6 +18,9 @@ static bool begins_doubt(const struct listed_message *message) {
     if (first == NULL || (message->is_guess ? message->n_listed > 1 : !first->copy.is_sent)) {
         return false;
     }
+    if (message->n_listed == message->n_candidates + 1) {
+        return true; /* the model lacks a copy, such as one that has waited for PUBCOMP through the last connection */
+    }
     uint32_t n_unsent = 0;
     bool has_two_prefixes = false;
     for (const struct candidate *each = first; each != NULL; each = skip_qos0(each->next)) {

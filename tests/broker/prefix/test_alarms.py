@@ -109,6 +109,18 @@ def test_a_cut_in_the_handshake_of_a_plain_copy_and_another_during_an_alarm_with
         assert len(router.calls()) == 1
 
 
+def test_plain_copies_wait_for_pubcomp_through_two_cuts():
+    with PrefixBroker() as broker:
+        router = Router(broker, 's/+', ALARM)
+        router.client.subscribe(ALARM, 1, 2)
+        broker.send('s/1', 10, 30, qos=2)
+        router.cut(0, 1)
+        router.resume()
+        router.cut()
+        router.finish()
+        assert len(router.calls()) == 1
+
+
 def test_more_alarms_in_flight_than_the_plugin_remembers_copies():
     with PrefixBroker() as broker:
         router = Router(broker, 's/+', '?becomes&per:.id&.v>25/s/+')
