@@ -3,14 +3,6 @@
 
 enum { MAX_BYTES = 64, GROUP_DIGITS = 3 };
 
-static size_t count_digits(struct sf_text text) {
-    size_t n = 0;
-    while (n < text.bytes && sf_is_digit(text.data[n])) {
-        n++;
-    }
-    return n;
-}
-
 static struct sf_text without_sign(struct sf_text text) {
     const bool has_sign = sf_text_starts_with(text, "-") || sf_text_starts_with(text, "+");
     return has_sign ? sf_text_from(text, 1) : text;
@@ -18,16 +10,16 @@ static struct sf_text without_sign(struct sf_text text) {
 
 /* For an unsigned number like 21,5, the number of digits after the comma. Otherwise 0. */
 static size_t count_comma_decimals(struct sf_text text) {
-    const size_t whole = count_digits(text);
+    const size_t whole = sf_count_digits(text, 0);
     if (whole == 0 || whole == text.bytes || text.data[whole] != ',') {
         return 0;
     }
-    return count_digits(sf_text_from(text, whole + 1));
+    return sf_count_digits(text, whole + 1);
 }
 
 bool sf_quantity_is_ambiguous(struct sf_text text) {
     text = without_sign(sf_text_trim(text));
-    return count_comma_decimals(text) == GROUP_DIGITS && count_digits(text) <= GROUP_DIGITS &&
+    return count_comma_decimals(text) == GROUP_DIGITS && sf_count_digits(text, 0) <= GROUP_DIGITS &&
            text.data[0] != '0';
 }
 
@@ -74,7 +66,7 @@ struct sf_number sf_quantity_parse(struct sf_text text) {
     /* A number with a point is a double, so the result does not refer to this copy. */
     char with_point[MAX_BYTES];
     memcpy(with_point, text.data, text.bytes);
-    with_point[text.bytes - digits.bytes + count_digits(digits)] = '.';
+    with_point[text.bytes - digits.bytes + sf_count_digits(digits, 0)] = '.';
     return parse_before_unit((struct sf_text){with_point, text.bytes});
 }
 

@@ -79,6 +79,15 @@ static inline struct sf_text sf_text_before(struct sf_text text, char c) {
     return (struct sf_text){text.data, end == NULL ? text.bytes : (size_t)(end - text.data)};
 }
 
+/* The number of digits in a row, from the offset `from` on. */
+static inline size_t sf_count_digits(struct sf_text text, size_t from) {
+    size_t at = from;
+    while (at < text.bytes && sf_is_digit(text.data[at])) {
+        at++;
+    }
+    return at - from;
+}
+
 static inline struct sf_text sf_text_trim(struct sf_text text) {
     while (text.bytes > 0 && sf_is_space(text.data[0])) {
         text.data++;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/user_property.h"
 
-#include "plugin/broker/quirks.h"
+#include "plugin/broker/text_property.h"
 
 #include <string.h>
 
@@ -36,23 +36,15 @@ const mosquitto_property *user_property_find(const mosquitto_property *list, con
     return NULL;
 }
 
-static void write_name(const mosquitto_property *property, sf_write_fn *write, void *user) {
-    char *copy = NULL, *value = NULL;
-    if (quirk_property.name == NULL) {
-        (void)mosquitto_property_read_string_pair(property, MQTT_PROP_USER_PROPERTY, &copy, &value, false);
-    }
-    const char *name = quirk_property.name == NULL ? copy : quirk_property.name(property);
-    if (name != NULL) {
-        write(user, name, strlen(name));
-    }
-    mosquitto_free(copy);
-    mosquitto_free(value);
-}
-
 void user_property_write_names(const void *list, sf_write_fn *write, void *user) {
     for (const mosquitto_property *p = list; p != NULL; p = mosquitto_property_next(p)) {
-        if (mosquitto_property_identifier(p) == MQTT_PROP_USER_PROPERTY) {
-            write_name(p, write, user);
+        const int identifier = mosquitto_property_identifier(p);
+        struct text_property text;
+        if (identifier == MQTT_PROP_USER_PROPERTY && text_property_read(p, identifier, &text)) {
+            if (text.name_bytes > 0) {
+                write(user, text.name, text.name_bytes);
+            }
+            text_property_release(&text);
         }
     }
 }

@@ -49,6 +49,9 @@ size_t share_head_bytes(const char *text);
 /* Write the plain form of `text`. `plain` needs strlen(text) + 1 bytes, and can be `text`. */
 void subscription_write_plain(const char *text, char *plain);
 
+/* The same in a new text; free it with free. NULL: out of memory. */
+char *subscription_new_plain(const char *text) __attribute__((warn_unused_result));
+
 /* An entry that gives a client `plain` with this filter. New; free it with free. NULL: out of memory. */
 char *subscription_entry(const char *plain, const char *filter);
 
