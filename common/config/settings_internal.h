@@ -24,7 +24,6 @@ struct option {
     enum option_kind kind;
     enum value_outcome (*read)(const struct option *option, const char *text, void *member);
     size_t offset; /* of the member in struct settings */
-    size_t bytes;  /* of that member */
     size_t least;  /* of a number, like `most` */
     size_t most;
     const char *words[2]; /* of an option with two words: those that make its member false and true */
