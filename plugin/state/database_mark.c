@@ -111,23 +111,6 @@ static const struct session *find_newest(const struct session *sessions, size_t 
     return NULL;
 }
 
-/* The session that the mark should name, or NULL. It names `present` now, which can be NULL. */
-static const struct session *choose(struct database_mark *mark, const struct subscriptions *all,
-                                    const struct session *present, time_t now_s) {
-    const struct session *newest = find_newest(all->sessions, FEW);
-    if (newest != NULL) {
-        return newest;
-    }
-    if (can_be_named(present)) {
-        return present;
-    }
-    if (!clock_has_passed(FULL_SEARCH_INTERVAL_S, mark->searched_at_s, now_s)) {
-        return NULL;
-    }
-    mark->searched_at_s = now_s;
-    return find_newest(all->sessions, SIZE_MAX);
-}
-
 void database_mark_tick(struct database_mark *mark, const struct subscriptions *all, time_t now_s) {
     if (now_s == mark->updated_at_s && all->n_held == mark->n_held && all->n_sessions_made == mark->n_sessions_made) {
         return;
@@ -136,12 +119,17 @@ void database_mark_tick(struct database_mark *mark, const struct subscriptions *
     mark->n_held = all->n_held;
     mark->n_sessions_made = all->n_sessions_made;
 
+    size_t n_searched = FEW;
+    if (clock_has_passed(FULL_SEARCH_INTERVAL_S, mark->searched_at_s, now_s)) {
+        mark->searched_at_s = now_s;
+        n_searched = SIZE_MAX;
+    }
+    const struct session *newest = find_newest(all->sessions, n_searched);
     const char *named = named_client();
     const struct session *present = named == NULL ? NULL : session_find_by_id(all, named);
-    const struct session *chosen = choose(mark, all, present, now_s);
-    if (chosen == NULL) {
+    if (newest != NULL && newest != present) {
+        name_client(newest->id);
+    } else if (!can_be_named(present)) {
         (void)mosquitto_persist_client_delete(mark_id);
-    } else if (chosen != present) {
-        name_client(chosen->id);
     }
 }
