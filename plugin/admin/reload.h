@@ -9,7 +9,6 @@
 #include "common/config/settings.h"
 #include "plugin/access/permissions.h"
 #include "plugin/admin/idle_entries.h"
-#include "plugin/report/switched_off.h"
 #include "plugin/subscribe/defaults.h"
 
 #include <stdbool.h>
@@ -21,7 +20,6 @@ struct reload {
     struct permissions *permissions;
     struct defaults *defaults;
     struct delivery *delivery;
-    struct switched_off *switched_off;
     uint64_t text_hash; /* of the file whose content is in force; 0: not known */
     bool is_rejected;   /* the last SIGHUP has found a mistake */
     bool is_for_some;   /* the plugin is loaded for some listeners, not for all clients */
