@@ -273,14 +273,14 @@ def test_the_log_names_who_subscribes_without_its_filter(value, named):
         'both': 'd?.a>5',
         'unfiltered': 't',
     }
-    with Site(subscriptions=[{'name': 'd', 'topic': 'd', 'filter': 'silent:1h'}]) as site:
+    with Site('plugin_opt_notes none\n', subscriptions=[{'name': 'd', 'topic': 'd', 'filter': 'silent:1h'}]) as site:
         for n, back in enumerate([True, 'bypass'], 1):
             site.switch(value)
             for name, text in texts.items():
                 site.worker(name, text, text)
             site.switch(back)
             lines = [line for line in site.log().splitlines() if 'without its filter, because' in line]
-            assert [line.split()[2] for line in lines] == named.split() * n
+            assert [line.split()[2] for line in lines] == [name for name in named.split() for _ in range(2)] * n
             assert site.log().count(f'while filters were off: {2 * len(named.split())}.') == n
 
 
@@ -297,13 +297,13 @@ def test_only_deliver_lets_clients_subscribe_while_the_state_file_is_unwritable(
         assert got(*clients) == [BOTH]
 
 
-def test_the_log_names_only_a_thousand_clients():
+def test_the_log_names_only_ten_thousand_subscriptions():
     with Site(enabled='deliver') as site:
-        site.add_offline(1003, 't?.a>5', expiry_s=0)
+        site.worker('c', *['t?.a>5'] * 10003)
         site.control('setEnabled', enabled=True)
-        assert site.log().count('without its filter, because') == 1000
-        assert site.log().count('Further clients are not named') == 1
-        assert 'while filters were off: 1003.' in site.log()
+        assert site.log().count('without its filter, because') == 10000
+        assert site.log().count('Further subscriptions are only counted') == 1
+        assert 'while filters were off: 10003.' in site.log()
 
 
 @pytest.mark.parametrize('seed', seeds(2))
