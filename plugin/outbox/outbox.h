@@ -49,12 +49,6 @@ struct last_read {
     bool has_left;
 };
 
-/* What the queue model says about a copy that leaves (renaming.h). Zeroed for a client without prefixes. */
-struct departure {
-    uint32_t prefix_tag; /* 0: it has no prefix */
-    bool is_last;        /* the queue has no further copy of its message */
-};
-
 /* What is known about a client's queue in the broker. */
 struct queue_watch {
     struct queue_estimate estimate;
@@ -70,7 +64,6 @@ struct outbox {
     struct throttle_budget budget; /* common/throttle/ and pending.c; scheduler.c when a group gets another payer */
     struct schedule *ready;        /* turns.c: schedules with unsent copies; they take turns */
     struct sent_alarm *restored;   /* sent_alarms.c: to send again when the client returns, in their order */
-    struct sent_alarm *doubted;    /* sent_alarms.c: from the listing until CONNECT (doubted_alarms.h) */
     bool has_alarms_with_per;      /* scheduler.c: a schedule with this alarm_outbox has had per: */
 
     /* outbox.c writes the rest */
@@ -93,7 +86,6 @@ struct sent_alarms {
     uint64_t looked_at;         /* handover.order of the last copy that caused a look */
     struct map by_key;          /* (schedule, key) -> its alarm */
     struct map by_topic;        /* (schedule, topic hash) -> a list of alarms; only with per: */
-    struct map by_message;      /* (outbox, identity) -> a list of alarms that may be mistaken */
     struct sent_alarm *unsaved; /* the oldest first */
     size_t n_unsaved;
     size_t bytes; /* of their messages */
