@@ -13,18 +13,16 @@ struct reader {
     conf_visitor *visit;
     void *user;
     struct conf_failure *failure;
-    bool has_failed;
 };
 
 /* Of several failures, keep one that the broker would not have. */
 static void fail(struct reader *reader, const char *path, int error) {
     struct conf_failure *failure = reader->failure;
-    if (!reader->has_failed || failure->stops_reload) {
+    if (failure->path[0] == '\0' || failure->stops_reload) {
         log_text(failure->path, path);
         failure->error = error;
         failure->stops_reload = error == ENOENT || error == EACCES || error == EMFILE || error == ENFILE;
     }
-    reader->has_failed = true;
 }
 
 /* Remove blanks and line ends at both ends, in place. */
@@ -79,38 +77,27 @@ static void read_file(struct reader *reader, const char *path, bool may_include)
     (void)fclose(file);
 }
 
-static bool is_configuration(const char *name) {
-    static const char ending[] = ".conf";
-    const size_t bytes = strlen(name);
-    return bytes > strlen(ending) && strcmp(name + bytes - strlen(ending), ending) == 0;
-}
-
-/* NULL: the folder has ended, or errno is set. */
-static const struct dirent *next_entry(DIR *folder) {
-    errno = 0;
-    return readdir(folder);
+static int is_configuration(const struct dirent *entry) {
+    const char *ending = strrchr(entry->d_name, '.');
+    return ending != NULL && ending != entry->d_name && strcmp(ending, ".conf") == 0;
 }
 
 static void read_folder(struct reader *reader, const char *path) {
-    DIR *folder = opendir(path);
-    if (folder == NULL) {
+    struct dirent **entries = NULL;
+    const int n = scandir(path, &entries, is_configuration, NULL);
+    if (n < 0) {
         fail(reader, path, errno);
-        return;
     }
-    for (const struct dirent *entry; (entry = next_entry(folder)) != NULL;) {
-        if (is_configuration(entry->d_name)) {
-            char file[PATH_MAX];
-            if (snprintf(file, sizeof file, "%s/%s", path, entry->d_name) < PATH_MAX) {
-                read_file(reader, file, false);
-            } else {
-                fail(reader, file, ENAMETOOLONG);
-            }
+    for (int i = 0; i < n; i++) {
+        char file[PATH_MAX];
+        if (snprintf(file, sizeof file, "%s/%s", path, entries[i]->d_name) < PATH_MAX) {
+            read_file(reader, file, false);
+        } else {
+            fail(reader, file, ENAMETOOLONG);
         }
+        free(entries[i]);
     }
-    if (errno != 0) {
-        fail(reader, path, errno);
-    }
-    (void)closedir(folder);
+    free(entries);
 }
 
 /* Read the files that the broker's command line names. false: it names none, or cannot be read to its end. */
@@ -131,6 +118,7 @@ static bool read_named_files(struct reader *reader, FILE *command_line) {
 bool conf_files_read(conf_visitor *visit, void *user, struct conf_failure *failure) {
     static const char path[] = "/proc/self/cmdline";
     struct reader reader = {.visit = visit, .user = user, .failure = failure};
+    *failure = (struct conf_failure){0};
     FILE *command_line = fopen(path, "re");
     if (command_line == NULL) {
         fail(&reader, path, errno);
@@ -140,5 +128,5 @@ bool conf_files_read(conf_visitor *visit, void *user, struct conf_failure *failu
         fail(&reader, path, 0);
     }
     (void)fclose(command_line);
-    return !reader.has_failed;
+    return failure->path[0] == '\0';
 }
