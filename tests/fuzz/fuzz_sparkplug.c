@@ -45,11 +45,11 @@ static bool is_json(struct sf_text text) {
 
 static void decode(struct json_writer *out, const void *user) {
     const struct format_input *input = user;
-    const struct birth *birth = formats_present_birth(input);
-    struct sparkplug_message message = {.payload = input->payload};
+    struct sparkplug_message message = {.payload = input->payload, .publisher = input->publisher, .retain = input->retain, .qos = input->qos};
     if (!sparkplug_read_topic(input->topic, &message.topic)) {
         abort();
     }
+    const struct birth *birth = births_find(&input->formats->births, &message);
     sparkplug_write_json(out, &message, birth == NULL ? NULL : birth->table);
 }
 
@@ -73,25 +73,26 @@ static void arrive(struct formats *formats, struct sf_text text, struct arrived 
     if (message->birth != NULL) {
         births_hold(message->birth);
     }
-    struct sf_text json = {"", 0};
-    const char *reason =
-        formats_cover(&message->input) ? formats_decode(&message->input, &json) : "no format";
-    if (reason == NULL ? !is_json(json)
-                       : !sf_utf8_is_valid((struct sf_text){reason, strlen(reason)})) {
+    struct sf_decoded got = {.reason = "no format"};
+    if (formats_cover(&message->input)) {
+        got = formats_decode(&message->input, NULL);
+    }
+    if (got.reason == NULL ? !is_json(got.json)
+                           : !sf_utf8_is_valid((struct sf_text){got.reason, strlen(got.reason)})) {
         fuzz_fault("the result is neither JSON nor a reason", text.data, text.bytes);
     }
-    message->json = reason == NULL ? strndup(json.data, json.bytes) : NULL;
+    message->json = got.reason == NULL ? strndup(got.json.data, got.json.bytes) : NULL;
     if (formats_cover(&message->input)) {
         excerpts_check(message->input.payload, decode, &message->input);
     }
 }
 
 static void leave(struct arrived *message) {
-    struct sf_text json;
-    if (message->json != NULL &&
-        formats_decode_with(&message->input, message->birth, &json) == NULL &&
-        !sf_text_equal(json, (struct sf_text){message->json, strlen(message->json)})) {
-        fuzz_fault("a message has changed its meaning", json.data, json.bytes);
+    if (message->json != NULL) {
+        const struct sf_decoded got = formats_decode_with(&message->input, message->birth, NULL);
+        if (got.reason == NULL && !sf_text_equal(got.json, (struct sf_text){message->json, strlen(message->json)})) {
+            fuzz_fault("a message has changed its meaning", got.json.data, got.json.bytes);
+        }
     }
     if (message->birth != NULL) {
         births_release(&message->input.formats->births, message->birth);

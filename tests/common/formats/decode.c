@@ -20,9 +20,8 @@ int main(void) {
             abort();
         }
         const struct format_input input = {&formats, line, {hex, bytes}};
-        struct sf_text json;
-        const char *reason = formats_decode_with(&input, formats_learn(&input), &json);
-        printf("%.*s%s\n", (int)json.bytes, json.data, reason == NULL ? "" : reason);
+        const struct sf_decoded got = formats_decode_with(&input, formats_learn(&input), NULL);
+        printf("%.*s%s\n", (int)got.json.bytes, got.json.data, got.reason == NULL ? "" : got.reason);
     }
     free(line);
     formats_deinit(&formats);

@@ -132,15 +132,15 @@ static void test_a_message_without_memory_is_undecodable_until_there_is_some(voi
     for (size_t n = 0; has_failed; n++) {
         const struct sf_text wanted = {"{\"a\":5,\"e\":\"B\"}", 15};
         struct formats formats;
-        struct sf_text json;
         formats_init(&formats, 100, 0);
         formats.topics = &rules.formats;
         const struct format_input input = {&formats, "a/1", protobuf("1:5")};
         memory_arm_one(n);
-        const char *reason = formats_decode(&input, &json);
+        struct sf_decoded got = formats_decode(&input, NULL);
         has_failed = memory_disarm();
-        CHECK(reason == NULL ? sf_text_equal(json, wanted) : reason == formats_no_memory, "allocation %zu", n);
-        CHECK(formats_decode(&input, &json) == NULL && sf_text_equal(json, wanted), "after allocation %zu", n);
+        CHECK(got.reason == NULL ? sf_text_equal(got.json, wanted) : got.reason == formats_no_memory, "allocation %zu", n);
+        got = formats_decode(&input, NULL);
+        CHECK(got.reason == NULL && sf_text_equal(got.json, wanted), "after allocation %zu", n);
         formats_deinit(&formats);
     }
     format_topics_deinit(&rules.formats);
