@@ -13,7 +13,6 @@ formats_sources = files(
     'proto_lint.c',
     'proto_schema.c',
     'proto_set.c',
-    'proto_skip.c',
     'proto_time.c',
     'sparkplug.c',
     'sparkplug_command.c',
