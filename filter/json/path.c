@@ -38,14 +38,11 @@ void sf_path_add_selector(struct sf_buffer *path, struct sf_text key, struct sf_
 }
 
 bool sf_path_add_index(struct sf_buffer *path, struct sf_text digits) {
-    size_t n = 0;
     if (sf_text_equal(digits, (struct sf_text){"*", 1})) {
         sf_buffer_add_string(path, "[*]");
         return true;
     }
-    while (n < digits.bytes && sf_is_digit(digits.data[n])) {
-        n++;
-    }
+    const size_t n = sf_count_digits(digits, 0);
     if (n == 0 || n < digits.bytes || n > 9) {
         return false;
     }

@@ -432,3 +432,8 @@ def test_values_that_number_can_never_read():
 def test_a_word_and_a_wrong_time_get_one_note():
     notes = run('grep', 'sql:AGE(.t) > 5', text='{"t":"never"}\n{"t":"2026-13-45"}\n').stderr
     assert notes.count('.t is not a time') == 1
+
+
+def test_an_ambiguous_number_late_in_a_log():
+    log = '{"p":"40,25 W"}\n' * 100_000 + '{"p":"40,125 W"}\n' * 2
+    assert run('grep', '-c', 'sql:NUMBER(.p) > 30', text=log).stderr.count('.p has a comma that may separate') == 1

@@ -45,7 +45,10 @@ static bool is_json(struct sf_text text) {
 
 static void decode(struct json_writer *out, const void *user) {
     const struct format_input *input = user;
-    struct sparkplug_message message = {.payload = input->payload, .publisher = input->publisher, .retain = input->retain, .qos = input->qos};
+    struct sparkplug_message message = {.payload = input->payload,
+                                        .publisher = input->publisher,
+                                        .retain = input->retain,
+                                        .qos = input->qos};
     if (!sparkplug_read_topic(input->topic, &message.topic)) {
         abort();
     }
@@ -90,7 +93,8 @@ static void arrive(struct formats *formats, struct sf_text text, struct arrived 
 static void leave(struct arrived *message) {
     if (message->json != NULL) {
         const struct sf_decoded got = formats_decode_with(&message->input, message->birth, NULL);
-        if (got.reason == NULL && !sf_text_equal(got.json, (struct sf_text){message->json, strlen(message->json)})) {
+        if (got.reason == NULL &&
+            !sf_text_equal(got.json, (struct sf_text){message->json, strlen(message->json)})) {
             fuzz_fault("a message has changed its meaning", got.json.data, got.json.bytes);
         }
     }

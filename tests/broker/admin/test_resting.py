@@ -55,3 +55,20 @@ def test_a_rule_logs_its_first_denial_at_once():
         broker.publish([{'n': 9}], qos=0)
         broker.settle()
         assert 'small' in broker.unread_log.read()
+
+
+def test_a_warning_is_on_time_after_the_last_filter_has_gone():
+    with WorkQueue('plugin_opt_max_topics_per_client 1\n') as broker:
+        broker.clocks.pass_time(500)
+        client = broker.worker('c', 'orders/%2B?changed', expiry_s=0)
+        for topic in 'abc':  # the warning for c waits a minute after that for b
+            broker.publish([1], f'orders/{topic}')
+            broker.settle()
+        client.leave()
+        for ms in 1000, 1000, 1000, 56900:
+            broker.clocks.pass_time(ms)
+            broker.settle()
+        assert broker.unread_log.read().count('max_topics_per_client') == 1
+        broker.clocks.pass_time(100)
+        broker.settle()
+        assert 'max_topics_per_client' in broker.unread_log.read()

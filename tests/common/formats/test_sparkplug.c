@@ -48,7 +48,8 @@ static struct birth *learn_from(uint32_t publisher, uint8_t qos, const char *top
 /* The JSON or the reason must contain `expected`. */
 static void check_with(const struct birth *birth, const char *topic, const char *payload, const char *expected) {
     char result[1000];
-    const struct sf_decoded got = formats_decode_with(&(struct format_input){&formats, topic, protobuf(payload)}, birth, NULL);
+    const struct sf_decoded got =
+        formats_decode_with(&(struct format_input){&formats, topic, protobuf(payload)}, birth, NULL);
     snprintf(result, sizeof result, "%.*s%s", (int)got.json.bytes, got.json.data, got.reason == NULL ? "" : got.reason);
     CHECK(strstr(result, expected) != NULL, "%.100s on %s gives %s, not %s", payload, topic, result, expected);
 }
