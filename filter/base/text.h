@@ -73,15 +73,6 @@ static inline struct sf_text sf_text_from(struct sf_text text, size_t at) {
     return (struct sf_text){text.data + at, text.bytes - at};
 }
 
-/* The number of digits in a row, from the byte `from` on. */
-static inline size_t sf_count_digits(struct sf_text text, size_t from) {
-    size_t at = from;
-    while (at < text.bytes && sf_is_digit(text.data[at])) {
-        at++;
-    }
-    return at - from;
-}
-
 /* The text before its first `c`, or all of it. */
 static inline struct sf_text sf_text_before(struct sf_text text, char c) {
     const char *end = text.bytes == 0 ? NULL : (const char *)memchr(text.data, c, text.bytes);

@@ -58,7 +58,7 @@ def test_a_rule_logs_its_first_denial_at_once():
 
 
 def test_a_warning_is_on_time_after_the_last_filter_has_gone():
-    with WorkQueue('plugin_opt_max_topics_per_client 1\n') as broker:
+    with WorkQueue('plugin_opt_max_topics_per_client 1\n', store_lines='persistence false\n') as broker:
         broker.clocks.pass_time(500)
         client = broker.worker('c', 'orders/%2B?changed', expiry_s=0)
         for topic in 'abc':  # the warning for c waits a minute after that for b
