@@ -70,7 +70,7 @@ void doubted_alarms_left(struct map *notes, const struct outbox *outbox, const s
     const struct sf_text payload = {event->payload, event->payloadlen};
     const uintptr_t identity = confirm_identify(outbox->outboxes, event->topic, event->topic, payload);
     const uintptr_t before = bits_of(notes, identity, WHOLE_MESSAGE);
-    if (before != 0 && event->qos > 0) {
+    if (before != 0) {
         const bool is_certain = event->qos == 1 || before == IS_LISTED;
         note(notes, identity, departure.prefix_tag, is_certain ? IS_CERTAIN : HAS_LEFT);
         note(notes, identity, WHOLE_MESSAGE, departure.is_last ? IS_SUSPECT | ALL_HAVE_LEFT : IS_SUSPECT);

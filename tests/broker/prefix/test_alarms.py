@@ -163,6 +163,30 @@ def test_later_reports_with_the_same_payload_do_not_repeat_the_alarm():
         assert len(router.calls()) == 1
 
 
+def test_a_later_report_at_the_address_of_the_alarm_does_not_repeat_it():
+    with PrefixBroker() as broker:
+        router = Router(broker, 's/+', ALARM, qos=1)
+        topic = 's/' + 'x' * 700  # nothing else has this size, so the broker reuses the address
+        broker.send(topic, 30)
+        router.read()
+        broker.send(topic, *[30] * 5)
+        router.cut()
+        router.finish()
+        assert len(router.calls()) == 1
+
+
+@pytest.mark.parametrize('entries, other_qos', [((ALARM, '?.v>0/s/#'), 2), (('s/+', ALARM), 1)])
+def test_an_alarm_with_qos_2_is_not_repeated_unless_it_follows_a_handshake(entries, other_qos):
+    with PrefixBroker() as broker:
+        router = Router(broker, *entries, window=1)
+        for identifier, entry in enumerate(entries, 1):
+            router.client.subscribe(entry, 2 if entry == ALARM else other_qos, identifier)
+        broker.send('s/1', 30, qos=2)
+        router.cut()
+        router.finish()
+        assert len(router.calls()) == 1
+
+
 def test_a_crash_does_not_repeat_a_saved_alarm_without_a_prefix():
     with PrefixBroker() as broker:
         router = Router(broker, '?.v>25/u', 's/1?becomes&.v>25')
