@@ -67,13 +67,21 @@ class Site:
         script = script.replace('chown mosquitto:', f'chown {getpass.getuser()}')
         script = script.replace('mosquitto_passwd', f"printf '{PASSWORD}\\n{PASSWORD}\\n' | mosquitto_passwd")
         script = re.sub('mosquitto_[ps]ub', rf'\g<0> {address}', script)
-        return subprocess.check_output(
+        with subprocess.Popen(
             ['sh', '-ec', script],
             cwd=self.folder,
             env=os.environ | {'PATH': PATH},
+            stdout=subprocess.PIPE,
             start_new_session=True,
-            timeout=PATIENCE_S,
-        )
+        ) as shell:
+            try:
+                output, _ = shell.communicate(timeout=PATIENCE_S)
+            except subprocess.TimeoutExpired:
+                os.killpg(shell.pid, signal.SIGKILL)  # mosquitto_sub would reconnect for ever
+                raise
+        if shell.returncode != 0:
+            raise subprocess.CalledProcessError(shell.returncode, script, output)
+        return output
 
     def connect(self, user, name='', **options):
         return Connection(self.broker.address, name or user, user, password=PASSWORD, **options)

@@ -18,7 +18,19 @@ import mqtt
 import pytest
 from brokers import Mosquitto
 from cases import skip_without, to_close
-from production import FILTER, PASSWORD, PLUGIN, PUBLISH, RECOMMENDED, SUBSCRIBE, SWITCH_OFF, SWITCH_ON, Site, arrived
+from production import (
+    FILTER,
+    PASSWORD,
+    PLUGIN,
+    PUBLISH,
+    RECOMMENDED,
+    SUBSCRIBE,
+    SWITCH_OFF,
+    SWITCH_ON,
+    SYS,
+    Site,
+    arrived,
+)
 from stage import ROOT, Log, new_port
 from worker import CHANGE, END_SESSION, LEAVE, PROGRAM, STARTS, Worker
 
@@ -158,6 +170,8 @@ class BusySite(Site):
         self.check()
         self.fetch_queue()
         assert self.troubles() == list(troubles)
+        offline = self.run(f"mosquitto_sub {login('monitor')} -t '{SYS}groups/offlineMembers' -C 1")
+        assert offline == b'0\n', 'a worker that was left behind collects jobs'
         self.broker.pass_time(15 * 60_000)
         self.receive('alarms', self.clients['alarms'])
         assert self.got['alarms'] == {self.last_report: 1}
