@@ -10,6 +10,7 @@
 #include "cli/cli.h"
 #include "cli/log/log_record.h"
 #include "common/dryrun/simulator.h"
+#include "common/util/text_hash.h"
 #include "filter/base/error.h"
 
 #include <jansson.h>
@@ -46,10 +47,7 @@ static void empty_slot(struct slot *slot) {
 
 /* FNV-1a is good enough: a collision only means that an expression is compiled again, or a note is left out. */
 static uint32_t hash_of(const char *text, size_t bytes) {
-    uint32_t hash = 2166136261u;
-    for (size_t i = 0; i < bytes; i++) {
-        hash = (hash ^ (unsigned char)text[i]) * 16777619u;
-    }
+    const uint32_t hash = (uint32_t)text_hash_64(TEXT_HASH_64_START, text, bytes);
     return hash ^ hash >> 16;
 }
 

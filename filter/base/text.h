@@ -68,6 +68,11 @@ static inline bool sf_text_has(struct sf_text text, char c) {
     return text.bytes > 0 && memchr(text.data, c, text.bytes) != NULL;
 }
 
+/* The memory that a C string needs, with its NUL. NULL needs none. */
+static inline size_t sf_string_bytes(const char *text) {
+    return text == NULL ? 0 : strlen(text) + 1;
+}
+
 /* The text from the offset `at` on, which is at most its length. */
 static inline struct sf_text sf_text_from(struct sf_text text, size_t at) {
     return (struct sf_text){text.data + at, text.bytes - at};

@@ -1,7 +1,8 @@
-/* SPDX-License-Identifier: BSD-3-Clause */
-#include "filter/explain/path_test.h"
-
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Tries a path on a payload, so that a note advises only a path that has a value. */
 #include "filter/eval/message.h"
+#include "filter/explain/notes.h"
 
 bool sf_path_test_open(struct sf_text payload, struct sf_buffer *path, struct sf_path_test *test) {
     /* Compile as a rule, so that nothing in the path is taken for an escape. */

@@ -300,7 +300,8 @@ static void write_sql(struct sf_buffer *buffer, const struct sf_node *node) {
     }
 }
 
-void sf_canonical_escape(struct sf_buffer *buffer, struct sf_text text) {
+/* Write SQL as a subscription string needs it: every # and + is escaped, and a % only if it would start an escape. */
+static void sf_canonical_escape(struct sf_buffer *buffer, struct sf_text text) {
     size_t start = 0; /* of the text that is not written yet */
     for (size_t i = 0; i < text.bytes; i++) {
         char c = text.data[i];

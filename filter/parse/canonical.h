@@ -23,9 +23,6 @@ void sf_canonical_write_key(struct sf_buffer *buffer, const struct sf_field *fie
 /* Write a field as in SQL. */
 void sf_canonical_write_field(struct sf_buffer *buffer, const struct sf_field *field);
 
-/* Write SQL as a subscription string needs it: every # and + is escaped, and a % only if it would start an escape. */
-void sf_canonical_escape(struct sf_buffer *buffer, struct sf_text text);
-
 /* Write a key-value expression in canonical form, without kv: in front. */
 void sf_canonical_write_clauses(struct sf_buffer *buffer, const struct sf_node *root);
 

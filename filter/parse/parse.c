@@ -71,8 +71,7 @@ bool sf_parse_level(struct sf_parse *parse, struct sf_text text, size_t start,
     size_t at = strlen(SF_LEVEL_START);
     const bool is_negative = at < text.bytes && text.data[at] == '-';
     const size_t first = at + (is_negative ? 1 : 0);
-    for (at = first; at < text.bytes && sf_is_digit(text.data[at]); at++) {
-    }
+    at = first + sf_count_digits(text, first);
     if (at == first || at > first + MAX_DIGITS || at + 1 != text.bytes || text.data[at] != ']' ||
         (text.data[first] == '0' && (is_negative || at > first + 1))) {
         sf_parse_refuse(parse, SF_E_NAME, start, text.bytes,

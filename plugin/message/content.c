@@ -77,14 +77,10 @@ static bool list_properties(struct content *content, const mosquitto_property *f
     return true;
 }
 
-static size_t text_bytes(const char *text) {
-    return text == NULL ? 0 : strlen(text) + 1;
-}
-
 static size_t count_bytes(const struct content *content) {
     size_t bytes = content->correlation_bytes + (content->payload == NULL ? 0 : (size_t)content->payload_bytes);
     for (uint32_t i = 0; i < content->n_properties; i++) {
-        bytes += text_bytes(content->properties[i].name) + text_bytes(content->properties[i].value);
+        bytes += sf_string_bytes(content->properties[i].name) + sf_string_bytes(content->properties[i].value);
     }
     return bytes;
 }
@@ -114,8 +110,8 @@ void content_keep(struct content *content, const struct mosquitto_evt_acl_check 
     char *end = content->copies.text + content->correlation_bytes;
     for (uint32_t i = 0; i < content->n_properties; i++) {
         struct kept_property *kept = &content->properties[i];
-        kept->name = copy(&end, kept->name, text_bytes(kept->name));
-        kept->value = copy(&end, kept->value, text_bytes(kept->value));
+        kept->name = copy(&end, kept->name, sf_string_bytes(kept->name));
+        kept->value = copy(&end, kept->value, sf_string_bytes(kept->value));
     }
     content->payload = copy(&end, content->payload, content->payload_bytes);
     content->is_kept = true;

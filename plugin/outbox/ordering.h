@@ -25,8 +25,8 @@ void ordering_repeat(struct schedule *schedule, const struct throttle_ticket *ti
 struct pending *ordering_due(struct schedule *schedule, const struct throttle_ticket *ticket,
                              struct deferred_message *message);
 
-/* The same for a message from the state file. `may_exceed_limit` is as in struct throttle_message. */
-struct pending *ordering_restore(struct schedule *schedule, const struct throttle_ticket *ticket,
+/* The same with `may_exceed_limit`, as in struct throttle_message. A message from the state file needs that. */
+struct pending *ordering_add_due(struct schedule *schedule, const struct throttle_ticket *ticket,
                                  struct deferred_message *message, bool may_exceed_limit);
 
 /* Record that the broker gets an unsent copy now, as a deferred message. Call map_reserve for by_identity first. */

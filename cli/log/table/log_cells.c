@@ -99,8 +99,7 @@ bool cells_next(struct cells *cells, struct cell *cell_out) {
     }
     struct sf_text text = syntax->is_padded ? cells->rest : with_spaces;
     cells->rest = text;
-    const char *end = takes_rest ? NULL : memchr(text.data, syntax->separator, text.bytes);
-    text.bytes = end ? (size_t)(end - text.data) : text.bytes;
+    text = takes_rest ? text : sf_text_before(text, syntax->separator);
     cell_out->raw = cell_out->inner = text;
     skip(&cells->rest, text.bytes);
     cells->end = take_end(cells);
