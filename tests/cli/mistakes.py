@@ -429,6 +429,11 @@ def test_values_that_number_can_never_read():
     assert run('grep', 'sql:NUMBER(.t) > 0', text='{"t":"unavailable"}\n').stderr == ''
 
 
+def test_number_of_a_payload_beside_other_kinds_of_message():
+    assert run('grep', 'sql:NUMBER($payload) > 0', text='t online\nt {"up":1}\nt 21,5C\n').stderr == ''
+    assert 'may separate thousands' in run('grep', 'sql:NUMBER($payload) > 0', text='t online\nt 1,250 W\n').stderr
+
+
 def test_a_word_and_a_wrong_time_get_one_note():
     notes = run('grep', 'sql:AGE(.t) > 5', text='{"t":"never"}\n{"t":"2026-13-45"}\n').stderr
     assert notes.count('.t is not a time') == 1
