@@ -33,7 +33,7 @@ struct matcher {
     struct slot slots[N_SLOTS];
     struct log_record record; /* the line, for its payload */
     const struct line *line;
-    uint32_t notes[MAX_NOTES]; /* hashes of those that were printed */
+    uint64_t notes[MAX_NOTES]; /* hashes of those that were printed */
     size_t n_notes;
 };
 
@@ -46,15 +46,10 @@ static void empty_slot(struct slot *slot) {
 }
 
 /* FNV-1a is good enough: a collision only means that an expression is compiled again, or a note is left out. */
-static uint32_t hash_of(const char *text, size_t bytes) {
-    const uint32_t hash = (uint32_t)text_hash_64(TEXT_HASH_64_START, text, bytes);
-    return hash ^ hash >> 16;
-}
-
 /* Find or compile an expression or a subscription. NULL: it is invalid. The slot keeps the subject. */
 static enum cli_exit find_subject(struct matcher *matcher, const char *text, size_t bytes,
                                   const struct subject **subject_out) {
-    struct slot *slot = &matcher->slots[hash_of(text, bytes) % N_SLOTS];
+    struct slot *slot = &matcher->slots[text_hash_64(TEXT_HASH_64_START, text, bytes) % N_SLOTS];
     *subject_out = NULL;
     if (strlen(text) < bytes) {
         return CLI_OK; /* it has a NUL */
@@ -79,7 +74,7 @@ static enum cli_exit find_subject(struct matcher *matcher, const char *text, siz
 /* Print a note with the number of the line, unless an earlier line has had it. */
 static void print_once(void *user, const char *text, size_t bytes) {
     struct matcher *matcher = user;
-    const uint32_t hash = hash_of(text, bytes);
+    const uint64_t hash = text_hash_64(TEXT_HASH_64_START, text, bytes);
     for (size_t i = 0; i < matcher->n_notes; i++) {
         if (matcher->notes[i] == hash) {
             return;
