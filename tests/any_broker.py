@@ -148,7 +148,7 @@ def test_a_load_begins_only_when_the_broker_is_idle(tmp_path, monkeypatch, busy_
     monkeypatch.syspath_prepend(ROOT / 'bench')
     program = runpy.run_path(str(ROOT / 'bench/any_broker.py'))
     readings = itertools.count()
-    monkeypatch.setattr('rig.cpu_us', lambda pid: min(next(readings), busy_readings) * 1e6)
+    monkeypatch.setattr('lib.rig.cpu_us', lambda pid: min(next(readings), busy_readings) * 1e6)
     monkeypatch.setattr('time.sleep', lambda seconds: None)
     with broker(tmp_path, '') as (port, pid), pytest.raises(program['Failure'], match=expected):
         program['measure']('select_1', types.SimpleNamespace(port=port, pid=pid, timeout=2))
