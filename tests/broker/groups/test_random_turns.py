@@ -112,8 +112,8 @@ class History:
         self.queue.signal(signal.SIGHUP)
 
 
-@pytest.mark.history
-@pytest.mark.parametrize('n_failures', [0, 6])
+# The last release has no module with scarce memory, so it can repeat only the histories without failures.
+@pytest.mark.parametrize('n_failures', [pytest.param(0, marks=pytest.mark.history), 6])
 @pytest.mark.parametrize('seed', seeds(5))
 def test_each_job_arrives_once(monkeypatch, seed, n_failures):
     monkeypatch.setenv('FAILED_ADDITIONS', str(n_failures))
