@@ -147,14 +147,6 @@ void cli_result_free(struct cli_result *result) {
     result->err = NULL;
 }
 
-void cli_keep_quarantine_small(void) {
-    const char *given = getenv("ASAN_OPTIONS");
-    char options[512];
-    snprintf(options, sizeof options, "%s%squarantine_size_mb=1", given ? given : "",
-             given ? ":" : "");
-    setenv("ASAN_OPTIONS", options, 1);
-}
-
 bool cli_is_expected(const char *actual, const char *expected) {
     if (!expected) {
         return actual[0] == '\0';

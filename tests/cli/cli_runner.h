@@ -36,9 +36,6 @@ struct cli_result {
 bool cli_run(const struct cli_call *call, struct cli_result *result_out);
 void cli_result_free(struct cli_result *result);
 
-/* AddressSanitizer delays free(). Without this limit for the programs that follow, growth would not be visible. */
-void cli_keep_quarantine_small(void);
-
 /* Whether an output is as expected. NULL: it is empty; "..." and a text: it contains the text; otherwise it is
  * exactly this. */
 bool cli_is_expected(const char *actual, const char *expected);

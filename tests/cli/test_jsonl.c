@@ -169,12 +169,30 @@ static void test_a_line_of_any_length(void) {
     cli_result_free(&result);
 }
 
+enum { N_EXPRESSIONS = 5000 };
+
+/* Each has a name of its own, and only its own line matches it. */
+static void feed_expressions(FILE *to) {
+    for (int i = 0; i < N_EXPRESSIONS; i++) {
+        fprintf(to, "{\"expr\": \"a%d=1\", \"props\": [[\"a%d\", \"1\"]]}\n", i, i);
+    }
+}
+
+static void test_more_expressions_than_the_tool_remembers(void) {
+    struct cli_call call = {.arguments = {"match", "--jsonl"}, .feed = feed_expressions};
+    struct cli_result result;
+    REQUIRE(cli_run(&call, &result), "cannot be run");
+    CHECK(result.exit_code == 0, "exit code %d: %s", result.exit_code, result.err);
+    CHECK(result.out_bytes == N_EXPRESSIONS * strlen("match\n") && !strstr(result.out, "no"),
+          "%zu bytes of output", result.out_bytes);
+    cli_result_free(&result);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_each_line_is_answered_or_named),
-        TEST(test_a_raw_nul_is_an_error),
-        TEST(test_input_that_cannot_be_read_is_an_error),
-        TEST(test_a_line_of_any_length),
+        TEST(test_each_line_is_answered_or_named),           TEST(test_a_raw_nul_is_an_error),
+        TEST(test_input_that_cannot_be_read_is_an_error),    TEST(test_a_line_of_any_length),
+        TEST(test_more_expressions_than_the_tool_remembers),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

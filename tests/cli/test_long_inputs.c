@@ -19,7 +19,6 @@ static void feed_log(FILE *to, int n_lines) {
     }
 }
 
-/* Enough to fill what AddressSanitizer keeps of freed memory. */
 static void feed_a_day(FILE *to) {
     feed_log(to, 86400);
 }
@@ -71,7 +70,7 @@ static void feed_many(FILE *to) {
     feed_lines(to, MANY);
 }
 
-/* The lines of `text` that are `word`. (Not by strstr: a sanitizer measures all of the text in each call.) */
+/* The lines of `text` that are `word`. */
 static size_t count_lines(const char *text, size_t bytes, const char *word) {
     size_t word_bytes = strlen(word);
     size_t n = 0;
@@ -110,6 +109,5 @@ int main(int argc, char **argv) {
         TEST(test_a_long_log_needs_no_more_memory_than_a_short_one),
         TEST(test_a_million_lines_need_no_more_memory_than_few),
     };
-    cli_keep_quarantine_small();
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
