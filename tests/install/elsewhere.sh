@@ -12,6 +12,7 @@ fi
 
 # These tests need the broker, its headers, its clients, its plugins and its library.
 test_the_tests_build_and_pass() {
+    unset MALLOC_PERTURB_ # meson sets it, and it slows the compiler
     PKG_CONFIG_PATH=$home/lib/pkgconfig meson setup build "$root" --buildtype plain
     meson test -C build --print-errorlogs plugin-message broker-harness install-examples examples
 }

@@ -10,6 +10,7 @@ scarce_memory = shared_module('scarce_memory', 'scarce_memory.c',
         '-Wl,--wrap=rotation_shuffle,--wrap=parking_settle,--wrap=fork,--wrap=alarm'],
 )
 
+more_suites = {'random_restarts': ['extra', 'sanitized'], 'turns': ['extra', 'sanitized'], 'versions': ['extra']}
 foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'offline', 'skip', 'random_skip', 'logins', 'saved_groups', 'versions']
     test('groups-' + name, pytest,
         args: files('test_' + name + '.py'),
@@ -17,7 +18,7 @@ foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'offline
             'TEST_SCARCE_MEMORY': scarce_memory.full_path(),
             'TEST_PLUGINS_DIR': meson.project_build_root() / 'tests/broker/plugins',
         },
-        suite: name in ['random_restarts', 'turns', 'versions'] ? ['broker', 'extra'] : 'broker',
+        suite: ['broker'] + more_suites.get(name, []),
         protocol: 'tap',
         depends: broker_test_depends + [scarce_memory],
         timeout: 300,

@@ -9,7 +9,13 @@ odd_broker = shared_module('odd_broker', 'odd_broker.c',
     link_args: '-Wl,--wrap=mosquitto_subscription_add,--wrap=mosquitto_subscription_delete',
 )
 
-foreach name, suite : {'deliveries': [], 'operating': [], 'histories': ['extra'], 'limits': ['extra'], 'versions': ['extra']}
+foreach name, suite : {
+    'deliveries': [],
+    'operating': [],
+    'histories': ['extra', 'sanitized'],
+    'limits': ['extra', 'sanitized'],
+    'versions': ['extra'],
+}
     test('index-' + name, pytest,
         args: files('test_' + name + '.py'),
         env: python_broker_env + {
@@ -21,6 +27,7 @@ foreach name, suite : {'deliveries': [], 'operating': [], 'histories': ['extra']
         protocol: 'tap',
         depends: [plugin_module, stopped_clocks, test_plugins, odd_broker, scarce_memory],
         timeout: 300,
+        priority: name == 'histories' ? 1 : 0,
     )
 endforeach
 

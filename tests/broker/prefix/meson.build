@@ -9,7 +9,7 @@ foreach name : ['subscriptions', 'queues', 'retained', 'dropped', 'alarms', 'cra
             'TEST_SCARCE_MEMORY': scarce_memory.full_path(),
             'TEST_PLUGINS_DIR': meson.project_build_root() / 'tests/broker/plugins',
         },
-        suite: name == 'subscriptions' ? 'broker' : ['broker', 'extra'],
+        suite: name == 'subscriptions' ? 'broker' : ['broker', 'extra', 'sanitized'],
         protocol: 'tap',
         depends: broker_test_depends + [scarce_memory],
         timeout: 300,

@@ -39,15 +39,15 @@ doubting_module = shared_module('doubting', plugin_entry_sources,
 )
 test('twin-in-doubt', twin,
     args: ['--plugin', doubting_module.full_path(), '--in-doubt'],
-    suite: ['broker', 'extra'],
+    suite: ['broker', 'extra', 'sanitized'],
     protocol: 'tap',
     depends: broker_test_depends + [doubting_module],
     timeout: 600,
     priority: 1,
 )
 
-test('twin-indexed', twin, args: '--indexed', suite: ['broker', 'extra'], protocol: 'tap', depends: broker_test_depends,
-    timeout: 600, priority: 1)
+test('twin-indexed', twin, args: '--indexed', suite: ['broker', 'extra', 'sanitized'], protocol: 'tap',
+    depends: broker_test_depends, timeout: 600, priority: 1)
 
 test('twin-histories',
     executable('twin_histories', 'histories.c',
@@ -63,7 +63,7 @@ test('twin-histories',
 test('twin-acknowledgements', pytest,
     args: files('acknowledgements.py'),
     env: python_broker_env,
-    suite: ['broker', 'extra'],
+    suite: ['broker', 'extra', 'sanitized'],
     protocol: 'tap',
     depends: [plugin_module, stopped_clocks],
     timeout: 3600, # for long runs
@@ -81,6 +81,6 @@ foreach name, history : {
     'restored': ['--mix', 'prefix-late', '--seed', '1798864671411428', '--steps', '636'],
     'release': ['--mix', 'prefix-turns', '--seed', '1798846454552793', '--steps', '1000'],
 }
-    test('twin-prefix_' + name, twin, args: history, suite: ['broker', 'extra'], protocol: 'tap', depends: broker_test_depends,
-        timeout: 600)
+    test('twin-prefix_' + name, twin, args: history, suite: ['broker', 'extra', 'sanitized'], protocol: 'tap',
+        depends: broker_test_depends, timeout: 600)
 endforeach
