@@ -204,3 +204,16 @@ def test_hidden_messages_change_where_a_full_queue_begins_to_drop():
     history = random_history('crowd', 284964702, 'mosquitto.db', True, [], 60, True).prefixed()
     _, breaches = judge.judge(history, PLUGIN)
     assert [(each.promise, each.stream.job.text(), each.offer.number) for each in breaches] == [(5, 'd/+', 870)]
+
+
+def test_a_broken_connection_repeats_the_alarm_of_a_group_despite_skip_first():
+    """Shrunk from `--prefixes everything --seed 284964721`, but it needs no prefix. The edge case is "A member's connection breaks".
+
+    The judge accepts that repeat, unless a restart comes before the next report and the filter has skip:first.
+    """
+    steps = report(30), report(34), ('cut', 'clientb'), ('come_back', 'clientb'), RESTART
+    record, breaches = judge.judge(client([jobs.SKIPS_FIRST], *steps, qos=1, role='group'), PLUGIN)
+    assert [(each.what, each.offer.number) for each in breaches] == [
+        ('an alarm that the messages before it rule out', 3)
+    ]
+    assert [copy.offer.number for copy in record.subscriptions[0].copies] == [2, 3]
