@@ -95,8 +95,7 @@ static void taken_for_replay(void) {
 }
 
 /* Each denied message in a queue narrows the client's window for good (F13). Without the plugin more is queued, so later
- * messages can wait there until the client connects again. Share groups do not get this excuse, so the same cause fails a few
- * long histories with "too much for a share group", such as --mix prefix-roles --seed 1798879723923866 --steps 459. */
+ * messages can wait there until the client connects again. */
 static void narrowed_window(void) {
     SUBSCRIBE(READER, "#", .filter = K_IS_1, .qos = 1);
     STEP(play(READER, plan_disconnect));
