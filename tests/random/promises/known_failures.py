@@ -198,8 +198,8 @@ def test_a_cut_in_a_handshake_gives_a_copy_the_prefix_of_the_one_before():
 def test_hidden_messages_change_where_a_full_queue_begins_to_drop():
     """A burst overflows the queue of a client that has a throttle and an unfiltered subscription. The latter misses 871 to 879 in any case.
 
-    The edge case is "Hidden messages shift a throttle's timing". With them, the deferred message 826 is sent during the burst, and takes
-    the last place in the queue from 870. The judge accepts such a shift only for the subscription that has the filter.
+    The edge case is "Hidden messages shift a throttle's timing". Because of them, the deferred message 826 is sent during the burst. It takes
+    the last place in the queue, which 870 would have had. The judge accepts such a shift only for the subscription that has the filter.
     """
     history = random_history('crowd', 284964702, 'mosquitto.db', True, [], 60, True).prefixed()
     _, breaches = judge.judge(history, PLUGIN)
