@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/dryrun/alarm_lint.h"
 
-#include "filter/host.h"
+#include "filter/host_explain.h"
 
 bool alarm_lint(const struct simulator *simulator, struct sf_message *message, sf_write_fn *write, void *user) {
     const struct sf_delivery *options = simulator->throttle == NULL ? NULL : sf_filter_delivery(simulator->filter);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/dryrun/format_lint.h"
+#include "filter/host_explain.h"
 
 #include <stdio.h>
 

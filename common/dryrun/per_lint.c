@@ -2,7 +2,7 @@
 #include "common/dryrun/per_lint.h"
 
 #include "filter/base/error.h"
-#include "filter/host.h"
+#include "filter/host_explain.h"
 
 #include <stdio.h>
 

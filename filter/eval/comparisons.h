@@ -17,7 +17,7 @@ void sf_comparisons_free(struct sf_delivery *delivery);
 /* The memory that the comparisons of `delivery` take. */
 size_t sf_comparisons_bytes(const struct sf_delivery *delivery);
 
-/* sf_comparisons_join_fields (host.h) for the tree of a filter. */
+/* sf_comparisons_join_fields (host_explain.h) for the tree of a filter. */
 bool sf_tree_joins_fields(const struct sf_node *root, const char *start);
 
 #endif

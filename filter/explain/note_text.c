@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "filter/explain/notes.h"
+#include "filter/host_explain.h"
 #include "filter/json/path.h"
 #include "filter/parse/canonical.h"
 #include "filter/parse/parse.h"
