@@ -95,7 +95,7 @@ static void note_members(struct matcher *matcher, json_t *object) {
             char note[sizeof(struct sf_shown) + 100];
             snprintf(note, sizeof note,
                      "\"%s\" is ignored; the members are expr, props, payload and attrs",
-                     sf_show((struct sf_text){name, strlen(name)}).text);
+                     sf_show(sf_text_of(name)).text);
             print_once(matcher, note, strlen(note));
         }
     }

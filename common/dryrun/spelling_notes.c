@@ -24,7 +24,7 @@ static bool is_in_page_name(struct sf_text note, size_t slash) {
 void spelling_notes_write(void *user, const char *text, size_t bytes) {
     const struct spelling_notes *notes = user;
     const struct sf_text note = {text, bytes};
-    if (!sf_subscription_has_filter_first((struct sf_text){notes->entry, strlen(notes->entry)})) {
+    if (!sf_subscription_has_filter_first(sf_text_of(notes->entry))) {
         notes->write(notes->user, text, bytes);
         return;
     }

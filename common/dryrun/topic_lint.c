@@ -51,7 +51,7 @@ static bool is_visible_ascii(const char *text) {
 void topic_lint(const char *entry, bool all, sf_write_fn *write, void *user) {
     static const char escaped[] = "a filter begins with a ?, and %3F is an ordinary part of the topic";
     static const char literal[] = "a topic after the filter has no escapes, so write # for %23, and + for %2B";
-    const struct sf_text sent = {entry, strlen(entry)};
+    const struct sf_text sent = sf_text_of(entry);
     if (strchr(entry, '?') == NULL) {
         if (strstr(entry, "%3F") != NULL) {
             write(user, escaped, strlen(escaped));

@@ -55,7 +55,7 @@ static struct sf_text copy_text(char *to, struct sf_text text) {
 void projection_cache_add(struct projection_cache *cache, const struct sf_filter *filter,
                           const struct mosquitto_evt_acl_check *check, const struct message *message,
                           struct sf_text text) {
-    const struct sf_text topic = {check->topic, strlen(check->topic)};
+    const struct sf_text topic = sf_text_of(check->topic);
     size_t bytes = sizeof(struct projected) + topic.bytes + text.bytes;
     bool has_room = cache->bytes + bytes + check->payloadlen <= PROJECTION_CACHE_BYTES;
     struct projected *result = has_room ? calloc(1, bytes) : NULL;

@@ -130,5 +130,5 @@ uint64_t content_hash_ends(const uint64_t key[2], uint64_t salt, const char *top
         payload.bytes = end_bytes;
     }
     chain[1] = sf_hash(chain, payload);
-    return sf_hash(chain, (struct sf_text){topic, strlen(topic)});
+    return sf_hash(chain, sf_text_of(topic));
 }

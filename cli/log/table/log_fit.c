@@ -47,8 +47,7 @@ static bool is_a_name(struct sf_text words) {
 }
 
 static bool has_given_separator(struct sf_text text, const struct log_options *options) {
-    return options->separator &&
-           sf_contains(text, (struct sf_text){options->separator, strlen(options->separator)});
+    return options->separator && sf_contains(text, sf_text_of(options->separator));
 }
 
 /* Whether --separator has a space that follows only the first cell: lamp, id,time,payload */
@@ -74,7 +73,7 @@ bool log_fit_is_surely_a_message(struct sf_text line) {
 /* Whether a first cell with a space is a title all the same: Received At, created at, or time (s). */
 static bool is_long_title(const struct log_header *header, struct sf_text first) {
     return header->rank >= HEADER_LIKELY && log_header_has(header, ROLE_TOPIC) &&
-           (is_a_name(first) || sf_ends_with(first, (struct sf_text){" at", 3}) ||
+           (is_a_name(first) || sf_ends_with(first, sf_text_of(" at")) ||
             log_header_names_a_time(first_word(first)));
 }
 
@@ -126,7 +125,7 @@ static enum log_fit fit_divided_time(const struct log_header *header, struct sf_
     /* In 08:00:00,230 V the second cell only looks like milliseconds. */
     const struct sf_text rest = sf_text_from(row, prefix->bytes), word = first_word(rest);
     const bool is_unit = log_time_is_stamp(cells_at(&header->syntax, row, 0)) &&
-                         sf_text_equal(prefix->separator, (struct sf_text){" ", 1}) &&
+                         sf_text_equal(prefix->separator, sf_text_of(" ")) &&
                          !strchr("0123456789+-{[\"", rest.data[0]) &&
                          !sf_text_starts_with(sf_text_from(rest, word.bytes), " ");
     if (!is_unit) {
@@ -150,7 +149,7 @@ static enum log_fit fit_time(const struct log_header *header, struct sf_text row
     const struct log_prefix prefix = log_prefix_read(first);
     if (prefix.bytes > 0) { /* something follows the time in its cell */
         const struct sf_text rest = sf_text_from(first, prefix.bytes);
-        const bool is_fraction = sf_text_equal(prefix.separator, (struct sf_text){",", 1}) &&
+        const bool is_fraction = sf_text_equal(prefix.separator, sf_text_of(",")) &&
                                  sf_number_parse(rest).kind == SF_NUMBER_INTEGER;
         const bool has_separator =
             sf_text_trim(prefix.separator).bytes > 0 || sf_text_has(prefix.separator, '\t');
@@ -255,7 +254,7 @@ static enum log_fit fit_cell(const struct log_header *header, const struct cell 
         const char last = sf_text_trim(row).data[sf_text_trim(row).bytes - 1];
         return role == ROLE_PAYLOAD && last != '}' && last != ']' ? FIT_DAMAGED : FIT_FOREIGN;
     }
-    if (role == ROLE_TOPIC && sf_contains(text, (struct sf_text){"{\"", 2})) {
+    if (role == ROLE_TOPIC && sf_contains(text, sf_text_of("{\""))) {
         return FIT_FOREIGN;
     }
     if (cell->column >= header->n_columns && text.bytes > 0) {
