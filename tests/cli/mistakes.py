@@ -420,6 +420,7 @@ def test_day_numbers():
 
 def test_a_comma_that_number_reads():
     assert notes_on_cell('sql:NUMBER(.t) > 21', '"21,5"') == ''
+    assert notes_on_cell('sql:NUMBER_COMMA(.t) > 21', '"21,500"') == ''
     assert 'NUMBER(.t) reads it' in notes_on_cell('sql:NUMBER(.h) > 0 AND .t > 0', '"21,5"')
 
 

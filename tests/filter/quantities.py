@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""NUMBER in the shared library."""
+"""NUMBER and NUMBER_COMMA in the shared library."""
 
 import pytest
 from times import REFUSED, TRUE, UNKNOWN, verdict
@@ -32,8 +32,8 @@ READABLE = [
     (' 1,5' + 'x' * 61 + '\r\n', 1.5),
     ('0' * 99 + '5', 5),
 ]
+AMBIGUOUS = [('1,250', 1.25), ('2,950 V', 2.95), ('40,125 W', 40.125), ('-999,000', -999)]
 UNREADABLE = [
-    '1,250',
     '1.250,5',
     '1,250.5 W',
     '1 250 W',
@@ -50,8 +50,7 @@ UNREADABLE = [
     None,
     True,
     [5],
-    '40,125 W',
-    '-999,000',
+    '1,250,000',
     '-0XF',
     '5,',
     ',5',
@@ -67,12 +66,19 @@ UNREADABLE = [
 
 @pytest.mark.parametrize('value, number', READABLE)
 def test_readable(value, number):
-    assert verdict(f'NUMBER(.t) = {number}'.replace('e+', 'e'), value) == TRUE
+    for function in 'NUMBER', 'NUMBER_COMMA':
+        assert verdict(f'{function}(.t) = {number}'.replace('e+', 'e'), value) == TRUE
 
 
 @pytest.mark.parametrize('value', UNREADABLE)
 def test_unreadable(value):
+    assert verdict('NUMBER(.t) = 0', value) == verdict('NUMBER_COMMA(.t) = 0', value) == UNKNOWN
+
+
+@pytest.mark.parametrize('value, number', AMBIGUOUS)
+def test_only_number_comma_reads_three_decimals(value, number):
     assert verdict('NUMBER(.t) = 0', value) == UNKNOWN
+    assert verdict(f'number_comma(.t) = {number} AND number_comma IS NULL', value) == TRUE
 
 
 def test_it_is_a_function_like_the_others():
