@@ -2,6 +2,8 @@
  *
  * state_lock: keeps a second broker away from a state file. The lock is on <path>.lock, because the state file itself is
  * replaced now and then. A crash leaves that file behind, but the lock ends with the process.
+ *
+ * The second broker does not start, but it still overwrites mosquitto.db as it exits.
  */
 #ifndef PLUGIN_STATE_LOCK_H
 #define PLUGIN_STATE_LOCK_H
