@@ -185,7 +185,7 @@ class Side(Fleet):
 
     def take_rows(self):
         """Where rules depend on the reader, an indexed subscription counts nothing as held back."""
-        ignored = {'indexed', 'dropped'} if self.mix in ('rules', 'nested') else {'indexed'}
+        ignored = {'indexed', 'dropped', 'unknown'} if self.mix in ('rules', 'nested') else {'indexed'}
         rows = {key: {name: row[name] for name in row.keys() - ignored} for key, row in self.rows().items()}
         self.n_matches += self.index()['matches']
         self.control('resetStats')
@@ -379,6 +379,9 @@ def compare_rows(ordinary, indexed, place):
     assert (found.keys(), indexed.saved_rows) == (wanted.keys(), ordinary.saved_rows), place
     for (name, topic), row in wanted.items():
         surplus = found[name, topic].pop('dropped', 0) - row.pop('dropped', 0)
+        more_unknown = found[name, topic].pop('unknown', 0) - row.pop('unknown', 0)
+        is_inexact = found[name, topic].pop('unknownInexact', False)
+        assert more_unknown >= 0 and (is_inexact or more_unknown <= surplus), (place, name, topic, more_unknown)
         assert found[name, topic] == row and 0 <= surplus <= indexed.late_wills[name], (place, name, topic, surplus)
 
 
