@@ -539,7 +539,7 @@ static void take_block(struct place *place, const struct manual_block *block) {
     }
 }
 
-/* The two documents use the manual's files. */
+/* The documents use the manual's files. */
 static void test_the_manual_and_more_commands(void) {
     struct place place = {.options = SF_OPTIONS_INIT};
     open_files();
@@ -551,7 +551,8 @@ static void test_the_manual_and_more_commands(void) {
         }
     }
     test_note("%zu examples", place.n_run);
-    CHECK(place.n_run >= 41, "only %zu examples", place.n_run);
+    CHECK(place.n_run >= 28, "only %zu examples", place.n_run);
+    check_document("tests/cli/played-logs.md", 13);
     check_document("tests/cli/rules.md", 20);
     check_document("tests/cli/options.md", 10);
 }

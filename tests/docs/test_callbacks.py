@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Two filters and a plain subscription on one topic, each with its own callback, in Paho for Go and Java and in Node-RED.
 
-The programs in programs/ take the broker's port, and then a name and a subscription for each callback. REAL_TOPIC in
-them stands for the expression in docs/prefix.md.
+The programs in programs/ take the broker's port, and then a name and a subscription for each callback.
 
 Debian has no Paho for Java. To test it, set PAHO_JAVA to a class path with its clients for MQTT 3 and 5.
 """
@@ -14,8 +13,9 @@ import manual
 import pytest
 from cases import skip_without
 from node_red import flows_of, node_red
-from routing import REAL_TOPIC, SUBSCRIPTIONS, Program, build_go, check_calls, start_broker
+from routing import SUBSCRIPTIONS, Program, build_go, check_calls, start_broker
 
+PROGRAMS = Path(__file__).resolve().parent / 'programs'
 # Beside those of the manual: SQL with characters that regular expressions know, a final #, and a throttle.
 ODD_SUBSCRIPTIONS = {
     'sql': "?sql:(.a[0] * 2 %2B 1) %2F 3 = 1 OR $topic LIKE 'x_%'/odd/#",
@@ -24,12 +24,6 @@ ODD_SUBSCRIPTIONS = {
 }
 ALL = SUBSCRIPTIONS | ODD_SUBSCRIPTIONS
 ARGUMENTS = [text for pair in ALL.items() for text in pair]
-
-
-def write_program(folder, name, language):
-    source = (Path(__file__).parent / 'programs' / name).read_text()
-    (folder / name).write_text(source.replace('REAL_TOPIC', REAL_TOPIC[language]))
-    return folder / name
 
 
 def check_program(broker, program):
@@ -46,7 +40,7 @@ def check_program(broker, program):
 
 def test_paho_go():
     broker = start_broker()
-    source = write_program(broker.folder, 'callbacks.go', 'Go')
+    source = PROGRAMS / 'callbacks.go'
     check_program(broker, Program(build_go(source, broker.folder), str(broker.port), *ARGUMENTS))
 
 
@@ -56,7 +50,7 @@ def test_paho_java(version):
     if 'PAHO_JAVA' not in os.environ:
         pytest.skip('PAHO_JAVA is not set')
     broker = start_broker()
-    source = write_program(broker.folder, f'Callbacks{version}.java', 'Java')
+    source = PROGRAMS / f'Callbacks{version}.java'
     check_program(broker, Program('java', '-cp', os.environ['PAHO_JAVA'], source, str(broker.port), *ARGUMENTS))
 
 

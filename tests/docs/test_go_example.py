@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the manual's example in Go, with Debian's package of paho.mqtt.golang."""
+"""Runs examples/clients/subscriber.go, with Debian's package of paho.mqtt.golang."""
 
 import os
 import select
@@ -13,6 +13,7 @@ from brokers import Mosquitto, reserve_port
 from cases import skip_without, to_close
 from connection import PATIENCE_S, Connection
 
+EXAMPLE = (manual.ROOT / 'examples/clients/subscriber.go').read_text()
 GOPATH = Path('/usr/share/gocode')
 CONFIGURATION = '''
 global_plugin {plugin}
@@ -82,7 +83,7 @@ def check_deliveries(program, port):
 
 def test_it_gets_only_matching_messages_also_after_a_restart(tmp_path, port):
     broker = start_broker(tmp_path, port)
-    program = start_example(tmp_path, port, manual.example('go-example'))
+    program = start_example(tmp_path, port, EXAMPLE)
     check_deliveries(program, port)
     broker.terminate()
     broker.wait(PATIENCE_S)
@@ -94,7 +95,7 @@ def test_it_gets_only_matching_messages_also_after_a_restart(tmp_path, port):
 def test_it_notices_a_refused_filter(tmp_path, port, prefix):
     """Newer versions of the library report the result of a shared subscription without its prefix."""
     start_broker(tmp_path, port)
-    code = manual.example('go-example').replace('>25', '=>25').replace('"sensor/', f'"{prefix}sensor/')
+    code = EXAMPLE.replace('>25', '=>25').replace('"sensor/', f'"{prefix}sensor/')
     program = start_example(tmp_path, port, code)
     assert program.wait(PATIENCE_S) == 1
     assert b'The filter was refused' in program.stderr.read()

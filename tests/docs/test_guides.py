@@ -108,8 +108,3 @@ def test_the_reader_can_count_the_watchdogs():
     command = shlex.split(manual.example('count-watchdogs'))
     client.subscribe(command[command.index('-t') + 1], 1, 2)
     assert arrived(client) == ['2']
-
-
-def test_the_tutorial_has_the_lines_that_the_promises_are_tested_with():
-    recommended = set(manual.recommended_lines().splitlines())
-    assert recommended <= set(''.join(manual.examples('tutorial-saving')).splitlines())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recipe "One device on a shared topic" of docs/recipes.md, with devices that speak MQTT 3.1.1."""
+"""The recipe "One device on a shared topic" of docs/rules.md, with devices that speak MQTT 3.1.1."""
 
 import os
 from itertools import takewhile
@@ -13,7 +13,12 @@ from process import Broker
 RULES = manual.example('rule-one-device')
 TOPIC = 'fleet/commands'
 # Each is a payload, and then the devices that get it.
-COMMANDS = [manual.code_spans(row) for row in manual.example('one-device-commands').splitlines()[2:]]
+COMMANDS = [
+    ['{"deviceId":"pump-1","do":"stop"}', 'pump-1'],
+    ['{"deviceId":"pump-2","do":"start"}', 'pump-2'],
+    ['{"deviceId":"all","do":"report"}', 'pump-1', 'pump-2'],
+    ['{"do":"stop"}'],
+]
 PAYLOADS = [payload for payload, *_ in COMMANDS]
 
 

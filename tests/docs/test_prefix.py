@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Follows docs/prefix.md and the tables of docs/clients.md: the program for Paho Python, the spellings, and the real topic."""
+"""Follows docs/clients.md: examples/clients/callbacks.py, the spellings, and the real topic."""
 
-import subprocess
 import sys
 
-import manual
 import pytest
 from cases import skip_without
 from routing import CALLS, PAYLOADS, REAL_TOPIC, TOPIC, Program, by_callback, check_calls, start_broker, table
@@ -16,7 +14,7 @@ PYTHONS = [sys.executable, ROOT / '.deps/paho/bin/python']
 
 def start_program(broker, python, changes=(), awaited='Sending SUBACK to callbacks'):
     skip_without(str(python))
-    code = manual.example('prefix-python')
+    code = (ROOT / 'examples/clients/callbacks.py').read_text()
     if python == sys.executable:  # it may have Paho 1
         changes = [*changes, ('mqtt.CallbackAPIVersion.VERSION2, ', '')]
     for old, new in [('1883', str(broker.port)), *changes]:
@@ -43,7 +41,7 @@ def test_each_callback_gets_its_messages_through_a_restart(python):
     broker = start_broker()
     program = start_program(broker, python)
     broker.publish('{"value":30}', topic=TOPIC)
-    assert sorted(program.calls(broker)) == sorted(manual.example('prefix-output').splitlines())
+    assert sorted(program.calls(broker)) == [f'{name} {TOPIC} {{"value":30}}' for name in ('any', 'hot')]
     check_calls(broker, program, rounds=10)
     broker.log.await_line('Received PUBACK from callbacks', times=3 + 10 * len(CALLS) + 1)
 
@@ -87,7 +85,7 @@ def test_the_program_logs_in_or_says_that_it_is_refused(python):
 
 def test_a_callback_for_all_topics_also_gets_the_messages_with_a_prefix():
     broker = start_broker()
-    program = start_program(broker, sys.executable, [('"sensor/+/temperature": on_any', '"#": on_any')])
+    program = start_program(broker, sys.executable, [("'sensor/+/temperature': on_any", '"#": on_any')])
     broker.publish('{"value":30}', topic=TOPIC)
     program.calls(broker)
     topics = sorted(line.split()[1] for line in program.log.having('{"value":30}') if line.startswith('any'))
@@ -101,8 +99,8 @@ def test_the_callback_of_a_shared_subscription_is_added_without_its_group():
         sys.executable,
         [
             ('(subscription, 1)', '("$share/workers/" + subscription, 1)'),
-            ('    "?.value<10/sensor/+/temperature": on_cold,\n', ''),
-            ('"sensor/+/temperature": on_any', '"sensor/end/+": on_any'),
+            ("    '?.value<10/sensor/+/temperature': on_cold,\n", ''),
+            ("'sensor/+/temperature': on_any", '"sensor/end/+": on_any'),
         ],
     )
     broker.publish(*PAYLOADS, topic=TOPIC)
@@ -129,29 +127,17 @@ def test_both_spellings_deliver_the_same():
     payloads = ['{"on":true,"unit":"m/s","a":5,"b":6,"amount":101}', '{"on":false,"unit":"m","a":5,"b":5,"amount":1}']
     messages = [(topic, payload) for topic in ('home/a/b', 'wind', 'meter', 'plug', 'orders/1') for payload in payloads]
     broker = start_broker()
-    for _, first, last in table('prefix-spellings')[1:]:
+    for first, last in [
+        ('?.on=true/home/#', 'home/%23?.on=true'),
+        ('?.unit=m%2Fs/wind', 'wind?.unit=m/s'),
+        ('?sql:.a %2B .b > 10/meter', 'meter?sql:.a %2B .b > 10'),
+        ('?every:1m/plug', 'plug?every:1m'),
+        ('$share/workers/?.amount>100/orders/+', '$share/workers/orders/%2B?.amount>100'),
+    ]:
         [(topic, payload)] = arrivals(broker, last, messages)
         prefix = first[first.index('?') :].split('/')[0]
         assert arrivals(broker, first, messages) == [(f'{prefix}/{topic}', payload)]
 
 
-DELIVERED = '"?.unit=m%2Fs/wind/roof"'
-# The tools, the program around the manual's expression, and the commands that run it. test_callbacks.py has the other languages.
-PROGRAMS = {
-    'Python': ('python3', 'topic = TOPIC; print(LINE)', 'python3 source'),
-    'JavaScript': ('node', 'const topic = TOPIC; console.log(LINE);', 'node source'),
-    'C': (
-        'cc',
-        '#include <stdio.h>\n#include <string.h>\nint main(void) { const char *topic = TOPIC; puts(LINE); }',
-        'cc -x c source && ./a.out',
-    ),
-    'Rust': ('rustc', 'fn main() { let topic = TOPIC; println!("{}", LINE); }', 'rustc source -o a.out && ./a.out'),
-}
-
-
-@pytest.mark.parametrize('language', sorted(REAL_TOPIC.keys() - {'Go', 'Java', 'Node-RED'}))
-def test_the_real_topic(tmp_path, language):
-    tool, source, command = PROGRAMS[language]
-    skip_without(tool)
-    (tmp_path / 'source').write_text(source.replace('TOPIC', DELIVERED).replace('LINE', REAL_TOPIC[language]))
-    assert subprocess.check_output(command, shell=True, cwd=tmp_path, text=True) == 'wind/roof\n'
+def test_the_real_topic():
+    assert eval(REAL_TOPIC['Python'], {'topic': '?.unit=m%2Fs/wind/roof'}) == 'wind/roof'

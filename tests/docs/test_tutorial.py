@@ -141,26 +141,27 @@ def test_an_alarm_and_a_watchdog(terminals):
 
 @pytest.mark.parametrize('is_slow_reader', [False, True])
 def test_an_alarm_survives_a_crash(terminals, is_slow_reader):
-    subscribe, publish, crash, start, come_back, output = manual.examples('tutorial-alarm')
-    configure, restart = manual.examples('tutorial-saving')
+    subscribe = "mosquitto_sub -p 11883 -V 5 -v -q 1 -c -i crash-trial -t 'freezer/+/state?silent:1m'"
+    start = 'mosquitto -c /tmp/tutorial/mosquitto.conf'
+    settings = manual.recommended_lines() + 'persistence_location /tmp/tutorial/\n'
     terminals.run_clients('mosquitto_pub -p 11883 -t ready -n')  # a broker that has just started ignores Ctrl-C
     terminals.broker.send_signal(signal.SIGINT)
     assert terminals.broker.wait() == 0
-    terminals.run(configure)
-    terminals.start_broker(restart)
-    terminals.run_clients(subscribe)
-    terminals.run_clients(publish)
+    terminals.run(f'cat >> /tmp/tutorial/mosquitto.conf << END\n{settings}END\n')
+    terminals.start_broker(start)
+    terminals.run_clients(subscribe + ' -E')
+    terminals.run_clients('mosquitto_pub -p 11883 -t freezer/cellar/state -m cold')
     terminals.wait(11)
     terminals.await_log('Saving in-memory database')
     if is_slow_reader:
         terminals.wait(60)
     terminals.run_clients('mosquitto_pub -p 11883 -t saved -n')  # the broker answers when it has saved
-    terminals.run(crash)
+    terminals.run('kill -9 "$(cat /tmp/tutorial/pid)"')
     assert terminals.broker.wait() == -9
     terminals.wait(5)
     terminals.start_broker(start)
-    terminals.subscribe(come_back)
+    terminals.subscribe(subscribe)
     if not is_slow_reader:
         assert terminals.printed() == ''
         terminals.wait(60)
-    assert terminals.printed() == output
+    assert terminals.printed() == 'freezer/cellar/state cold\n'

@@ -44,7 +44,7 @@ module.exports = [
         rules: Object.fromEntries(mistakes.map((rule) => [rule, 'error'])),
     },
     {
-        files: ['examples/worker/*'],
+        files: ['examples/*/*'],
         languageOptions: {globals: {Buffer: 'readonly', console: 'readonly'}},
     },
     {

@@ -347,7 +347,7 @@ def test_rows_that_need_the_prefix_say_where_it_is_refused():
     for filter, links in ('.v>1', ['refuse this spelling']), ('', []):
         offer('t', filter)
         choose_target('Node-RED')
-        assert texts('[data-name="Node-RED"] a[href$="#prefix.md#where-it-is-refused"]') == links
+        assert texts('[data-name="Node-RED"] a[href$="#client-libraries.md#where-a-prefix-is-refused"]') == links
 
 
 def test_only_a_copy_with_the_filter_last_is_replaced():

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs the examples of docs/client-examples.md. A block of code is started, the example messages are
- * published, and what it prints must be the "output" block that follows. In that page
- *
- *     ```js 3 subscriptions    sends this many SUBSCRIBEs; without a number it is one
- *
- * All js blocks after the first one replace its last line. The broker is 127.0.0.1, port 1883, which mosquitto_sub and
- * mosquitto_pub need not be told.
+ * Runs the subscribers in Python and JavaScript of docs/clients.md and examples/clients/, and the snippets that escape
+ * text. Each is started, gets MESSAGES, and must print those that match.
  */
 #include "tests/broker/harness/program.h"
 #include "tests/broker/harness/scenario.h"
@@ -19,6 +14,18 @@ enum { MAX_CODE = 4096, MAX_LINE = 1024, MAX_EXAMPLES = 20 };
 
 #define FILTER    "room=A&.value>25"
 #define OWN_TOPIC "sensor/9/temperature" /* the complete programs publish there */
+
+#define OWN_LINE    OWN_TOPIC " {\"value\":30}\n"
+#define BAKERS_LINE "sensor/2/temperature {\"value\":28}\n"
+#define ROOM_A_LINE "sensor/3/temperature {\"value\":26.5}\n"
+
+static const char MESSAGES[] =
+    "mosquitto_pub -V 5 -q 1 -t sensor/1/temperature -m '{\"value\":19}' -D publish user-property "
+    "room A\n"
+    "mosquitto_pub -V 5 -q 1 -t sensor/2/temperature -m '{\"value\":28}' -D publish user-property "
+    "room \"Baker's 1st & #2\"\n"
+    "mosquitto_pub -V 5 -q 1 -t sensor/3/temperature -m '{\"value\":26.5}' -D publish "
+    "user-property room A\n";
 
 struct example {
     char language[16];
@@ -53,30 +60,45 @@ static void copy_beginning(struct example *example) {
     }
 }
 
-static void take_block(const char *info, const char *text) {
-    if (strcmp(info, "output") == 0) {
-        REQUIRE(document.n > 0, "output of nothing");
-        append(document.examples[document.n - 1].output, MAX_LINE, text);
-        return;
-    }
+/* Each example in JavaScript after the first one replaces its last line. */
+static void add_example(const char *language, unsigned subscriptions, const char *code,
+                        const char *output) {
     REQUIRE(document.n < MAX_EXAMPLES, "too many examples");
     struct example *example = &document.examples[document.n++];
-    int words = sscanf(info, "%15s %u", example->language, &example->subscriptions);
-    REQUIRE(words >= 1, "a block without a language");
-    if (words == 1) {
-        example->subscriptions = 1;
-    }
-    if (strcmp(example->language, "js") == 0) {
+    append(example->language, sizeof example->language, language);
+    example->subscriptions = subscriptions;
+    if (strcmp(language, "js") == 0) {
         copy_beginning(example);
     }
-    append(example->code, MAX_CODE, text);
+    append(example->code, MAX_CODE, code);
+    append(example->output, MAX_LINE, output);
+}
+
+/* The result is valid until the next call. */
+static const char *read_program(const char *path) {
+    static char code[MAX_CODE];
+    FILE *file = fopen(path, "re");
+    REQUIRE(file != NULL, "%s", path);
+    size_t bytes = fread(code, 1, sizeof code, file);
+    fclose(file);
+    REQUIRE(bytes < sizeof code, "too long: %s", path);
+    code[bytes] = '\0';
+    return code;
 }
 
 static void read_document(void) {
     memset(&document, 0, sizeof document);
-    for (struct manual_block *block = manual_examples("client-examples"); block != NULL;
+    add_example("sh", 1, "mosquitto_sub -V 5 -v -t 'sensor/+/temperature?" FILTER "'\n",
+                ROOM_A_LINE);
+    add_example("python", 1, manual_example("client-python"), OWN_LINE ROOM_A_LINE);
+    add_example("python", 0, read_program(TEST_SOURCE_DIR "/examples/clients/escape.py"),
+                "sensor/+/temperature?room=Baker%27s%201st%20%26%20%232\n"
+                "sensor/+/temperature?sql:room = 'Baker''s 1st & %232'\n");
+    add_example("js", 1, read_program(TEST_SOURCE_DIR "/examples/clients/subscriber.js"),
+                OWN_LINE ROOM_A_LINE);
+    for (struct manual_block *block = manual_examples("client-escapes"); block != NULL;
          block = block->next) {
-        take_block(block->fence, block->text);
+        add_example("js", 1, block->text, BAKERS_LINE);
     }
 }
 
@@ -125,8 +147,7 @@ static void check_example(const char *interpreter, const struct example *example
     if (strstr(example->output, OWN_TOPIC) != NULL) {
         REQUIRE(broker_await_log(broker, "Received PUBLISH from "), "%s", example->code);
     }
-    struct program *publisher =
-        start_code(broker, "sh", "messages", manual_example("client-messages"));
+    struct program *publisher = start_code(broker, "sh", "messages", MESSAGES);
     int status = program_end(publisher, 0);
     CHECK(status == 0, "publishing: %d", status);
 

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the two promises of docs/prefix.md, "When the plugin must guess", in seeded histories.
+"""Seeded histories for docs/client-libraries.md, "When the plugin must guess".
+
+Without overlap, each copy gets its prefix. With overlap, it does if the subscriptions have QoS 0 or 1, the client
+acknowledges in order, its queue is never full, queue_qos0_messages is off, and the broker does not crash.
 
 The broker gives each copy the identifier of its real subscription, so that shows whether its prefix is right.
 """

@@ -12,7 +12,7 @@ public class Callbacks3 {
             String name = args[i];
             String subscription = args[i + 1];
             IMqttMessageListener listener = (topic, message) -> {
-                String real = subscription.startsWith("?") ? REAL_TOPIC : topic;
+                String real = subscription.startsWith("?") ? topic.substring(topic.indexOf('/') + 1) : topic;
                 System.out.println(name + " " + real + " " + new String(message.getPayload()));
             };
             client.subscribe(subscription, 1, listener).waitForCompletion();

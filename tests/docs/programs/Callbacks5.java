@@ -14,7 +14,7 @@ public class Callbacks5 {
             String name = args[i];
             String subscription = args[i + 1];
             IMqttMessageListener listener = (topic, message) -> {
-                String real = subscription.startsWith("?") ? REAL_TOPIC : topic;
+                String real = subscription.startsWith("?") ? topic.substring(topic.indexOf('/') + 1) : topic;
                 System.out.println(name + " " + real + " " + new String(message.getPayload()));
             };
             var properties = new MqttProperties();

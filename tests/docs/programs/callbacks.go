@@ -16,7 +16,7 @@ func callback(name string, hasPrefix bool) mqtt.MessageHandler {
 	return func(_ mqtt.Client, message mqtt.Message) {
 		topic := message.Topic()
 		if hasPrefix {
-			topic = REAL_TOPIC
+			topic = strings.SplitN(topic, "/", 2)[1]
 		}
 		fmt.Println(name, topic, string(message.Payload()))
 	}
