@@ -116,13 +116,14 @@ def key(i: int) -> str:
     return f'd{i % N_KEYS}'
 
 
-def mosquitto(stack: ExitStack, arguments: argparse.Namespace, n: int, topic: str) -> Mosquitto:
+def mosquitto(stack: ExitStack, arguments: argparse.Namespace, n: int, topic: str, config: object = None) -> Mosquitto:
     """With `n` subscribers, and with the plugin if they have a filter. {} stands for each one's key."""
     return Mosquitto(
         stack,
         [arguments.mosquitto],
         arguments.plugin if '?' in topic else None,
         [[topic.format(key(i))] for i in range(n)],
+        config,
     )
 
 
@@ -153,6 +154,7 @@ def select(n: int, stack: ExitStack, arguments: argparse.Namespace) -> Iterator[
     messages = [message('in', reading(i, id=key(i))) for i in numbers]
     copies = len(numbers) * n // N_KEYS
     yield Contender('plugin', broker('in?.id={}'), messages, copies)
+    yield Contender('plugin, indexed', broker('in?.id={}', {'indexed': ['in']}), messages, copies)
     yield floor(stack, arguments, n, messages, N_KEYS)
     yield Contender(
         'key in the topic', broker('in/{}'), [message(f'in/{key(i)}', reading(i, id=key(i))) for i in numbers], copies

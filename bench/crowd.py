@@ -33,6 +33,7 @@ class Shape:
     device: Callable[[int], object]  # in the message for subscriber k
     property: str = ''  # the device is in this User Property too
     plugin: str | None = 'plugin'  # the argument that has its path; None: the suffix is part of the topic
+    config: object = None  # the content of config_file
     has_churn: bool = False  # a subscriber is replaced before each burst
     # Clients connect in random order before they subscribe, so the broker's list jumps through memory.
     is_scattered: bool = False
@@ -60,6 +61,7 @@ def watch_list(k: int) -> str:
 TOPIC = Shape('/d{}'.format, 'd{}'.format, plugin=None)
 CHEAPEST = equal('d{}'.format)
 EMPTY = replace(CHEAPEST, suffix=lambda k: '', plugin='floor')
+WITH_INDEX = replace(CHEAPEST, config={'indexed': ['t']})
 FILTERS = {
     'short text': CHEAPEST,
     'long text': equal('vehicle-{:08}'.format),
@@ -99,7 +101,11 @@ class Crowd:
                 *['plugin_opt_marker t'] * shape.has_churn,
             ]
         self.broker = Mosquitto(
-            stack, [arguments.mosquitto], shape.plugin and getattr(arguments, shape.plugin), settings=settings
+            stack,
+            [arguments.mosquitto],
+            shape.plugin and getattr(arguments, shape.plugin),
+            config=shape.config,
+            settings=settings,
         )
         self.readers: dict[int, Client] = {}
         listeners: list[Client] = []
@@ -183,12 +189,17 @@ def filters(arguments: argparse.Namespace) -> None:
 
 
 def growth(arguments: argparse.Namespace) -> None:
-    print('subscribers; then µs for a message, s to subscribe, s to start: plugin, empty plugin, key in the topic')
+    print(
+        'subscribers; then µs for a message, s to subscribe, s to start: plugin, empty plugin, key in the topic, index'
+    )
     for n in [20] if arguments.smoke else [100, 1000, 10000, 30000]:
         # Fill two brokers at a time, which saves minutes.
         with ExitStack() as stack, ThreadPoolExecutor(2) as pool:
             crowds = list(
-                pool.map(lambda shape: Crowd(stack, arguments, shape, n, persistent=True), (CHEAPEST, EMPTY, TOPIC))
+                pool.map(
+                    lambda shape: Crowd(stack, arguments, shape, n, persistent=True),
+                    (CHEAPEST, EMPTY, TOPIC, WITH_INDEX),
+                )
             )
             figures = [statistics.median(costs) for costs in take_turns(crowds, 1 if arguments.smoke else 7)]
             figures += [crowd.subscribing_s for crowd in crowds]

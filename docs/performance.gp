@@ -25,7 +25,7 @@ do for [i = 1:|tasks|] {
     stats [*:*][*:*] rows using 3 nooutput
     set title titles[i]
     plot [0:1.2 * STATS_max][STATS_records - 0.5:-0.5] \
-        rows using ($3 / 2):0:($3 / 2):(0.08 * STATS_records):($0 == 0 ? 0x0072b2 : 0xaaaaaa):ytic(trim(strcol(2))) with boxxyerror lc rgb variable, \
+        rows using ($3 / 2):0:($3 / 2):(0.08 * STATS_records):(strcol(2)[1:6] eq "plugin" ? 0x0072b2 : 0xaaaaaa):ytic(trim(strcol(2))) with boxxyerror lc rgb variable, \
         rows using 3:0:(sprintf("%.0f", $3)) with labels left offset 0.5,0
 }
 unset multiplot
