@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Node-RED with MQTT 5 and the manual's settings loses no retained message and no standing alarm.
+"""Node-RED with the manual's settings loses no retained message and no alarm.
 
-It is hardest if all nodes share one broker node, because Node-RED drops a copy that has another node's prefix.
+The plugin's job is hardest with MQTT 5 and one broker node, because Node-RED then drops a copy that has another node's
+prefix.
 """
 
 import contextlib
@@ -17,22 +18,24 @@ import pytest
 from cases import to_close
 from connection import PATIENCE_S, open_socket, read_varint
 from node_red import flows_of, node_red, nodes_of
-from routing import SETTINGS, SUBSCRIPTIONS
+from routing import SETTINGS, SUBSCRIPTIONS, table
 from stage import Broker, new_port
 
+FIELDS = dict(table('node-red-session'))
 SESSION = {
-    'protocolVersion': '5',
+    'protocolVersion': {'MQTT V3.1.1': '4', 'MQTT V5': '5'}[FIELDS['Protocol']],
     'clientid': 'red',
-    'cleansession': False,
-    'sessionExpiry': '4294967295',
-    'autoUnsubscribe': False,
+    'cleansession': FIELDS['Use clean session'] != 'off',
+    'autoUnsubscribe': FIELDS['Automatically unsubscribe when disconnecting'] != 'off',
 }
+SESSION_V5 = SESSION | {'protocolVersion': '5', 'sessionExpiry': '4294967295'}
 NODES = {
     'any': SUBSCRIPTIONS['any'],
     'hot': SUBSCRIPTIONS['hot'],
     'alarm': '?becomes&.value>50/sensor/+/temperature',
     'fire': '?becomes&.value>80/sensor/+/temperature',
 }
+WATCHDOG = '?silent:1m/sensor/+/temperature'
 both_orders = pytest.mark.parametrize(
     'nodes', [NODES, dict(reversed(NODES.items()))], ids=['plain_first', 'plain_last']
 )
@@ -59,7 +62,7 @@ def test_each_node_gets_all_retained_messages_and_standing_alarms(nodes, qos):
     broker = start_broker()
     report(broker, range(50), 90, retain=True)
     report(broker, range(50, 2000), 30, retain=True)
-    program = node_red(broker, flows_of(broker, nodes, qos, **SESSION))
+    program = node_red(broker, flows_of(broker, nodes, qos, **SESSION_V5))
     program.start()
     broker.log.await_line('Sending SUBACK to red', times=len(nodes))
     program.calls(broker)
@@ -69,6 +72,10 @@ def test_each_node_gets_all_retained_messages_and_standing_alarms(nodes, qos):
     for node in 'alarm', 'fire':  # the second alarm of a topic can wait in the plugin until the first has left
         program.log.await_line(f'{node} sensor/', times=50)
         assert sensors_of(program, node) == list(range(50)), node
+
+
+def with_editor(broker, flows, port):
+    return node_red(broker, flows, httpAdminRoot='/', disableEditor=True, uiHost='127.0.0.1', uiPort=port)
 
 
 def deploy(port, flows, kind):
@@ -83,7 +90,7 @@ def deploy(port, flows, kind):
 def test_a_filter_is_added_after_a_restart_and_changed_as_the_manual_says(kind):
     broker, port = start_broker(), new_port()
     flows = flows_of(broker, {'any': NODES['any']}, '1', **SESSION)
-    program = node_red(broker, flows, httpAdminRoot='/', disableEditor=True, uiHost='127.0.0.1', uiPort=port)
+    program = with_editor(broker, flows, port)
     program.start()
     broker.log.await_line('Sending SUBACK to red')
     broker.stop()
@@ -99,6 +106,56 @@ def test_a_filter_is_added_after_a_restart_and_changed_as_the_manual_says(kind):
     program.calls(broker)
     assert not broker.log.having('refused')
     assert len(broker.log.having('Sending PUBLISH to filtered')) == 1
+
+
+def check_queued_alarms(broker, program, nodes):
+    """Stop Node-RED, let 15 sensors overheat and then die, and start it. The sensor "end" comes last in each queue."""
+    start = len(broker.log.lines)
+    program.stop()
+    broker.log.await_line('Received DISCONNECT from red', start)
+    for sensors in range(15), ['end']:
+        report(broker, sensors, 90)
+        broker.wait(61)
+    program.start()
+    for node in nodes:
+        program.log.await_line(f'{node} sensor/end/')
+        assert sensors_of(program, node) == list(range(15)), node
+
+
+def test_every_queued_alarm_arrives_after_an_edit_a_stop_and_a_start():
+    broker, port = start_broker(), new_port()
+    untouched = {'alarm': NODES['alarm'], 'dead': WATCHDOG}
+    program = with_editor(broker, flows_of(broker, {'hot': NODES['hot']} | untouched, '1', **SESSION), port)
+    program.start()
+    broker.log.await_line('Sending SUBACK to red', times=3)
+    edited = untouched | {'fire': NODES['fire']}
+    deploy(port, flows_of(broker, edited, '1', **SESSION), 'nodes')
+    broker.log.await_line('Sending SUBACK to red', times=4)
+    check_queued_alarms(broker, program, edited)
+
+
+def test_with_mqtt_5_restarting_the_flows_after_an_edit_saves_the_alarms():
+    broker, port = start_broker(), new_port()
+    program = with_editor(broker, flows_of(broker, {'alarm': NODES['alarm']}, '1', **SESSION_V5), port)
+    program.start()
+    broker.log.await_line('Sending SUBACK to red')
+    for n, kind in enumerate(['nodes', 'reload'], 2):
+        deploy(port, flows_of(broker, {'fire': NODES['fire']}, '1', **SESSION_V5), kind)
+        broker.log.await_line('Sending SUBACK to red', times=n)
+    check_queued_alarms(broker, program, ['fire'])
+
+
+def test_a_session_keeps_its_watchdogs_when_it_leaves_mqtt_5():
+    broker, port = start_broker(), new_port()
+    nodes = {'alarm': NODES['alarm'], 'dead': WATCHDOG}
+    program = with_editor(broker, flows_of(broker, nodes, '1', **SESSION_V5), port)
+    program.start()
+    broker.log.await_line('Sending SUBACK to red', times=2)
+    report(broker, [1], 20)
+    deploy(port, flows_of(broker, nodes, '1', **SESSION), 'nodes')
+    broker.log.await_line('Sending SUBACK to red', times=4)
+    broker.wait(61)
+    program.log.await_line('dead sensor/1/')
 
 
 class Link:
@@ -153,7 +210,7 @@ class Link:
 def test_no_standing_alarm_is_missed_through_40_cuts(nodes):
     broker = start_broker()
     link = Link(broker)
-    program = node_red(broker, flows_of(broker, nodes, '2', port=link.port, **SESSION))
+    program = node_red(broker, flows_of(broker, nodes, '2', port=link.port, **SESSION_V5))
     program.start()
     link.accept()
     link.carry(mqtt.SUBSCRIBE, len(nodes))

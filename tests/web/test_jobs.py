@@ -341,6 +341,8 @@ def test_ten_jobs_in_one_visit() -> None:
     says('[data-name="1. Bridge"]', 'topic zigbee2mqtt/freezer in 1')
     choose_target('Node-RED')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
+    says('[data-name="Node-RED"]', 'First set "plugin_opt_mqtt3 filter"')
+    says('[data-name="Node-RED"]', 'Leave the protocol at MQTT V3.1.1')
     assert snippet('Node-RED') == '?becomes&.temperature>-15.5/zigbee2mqtt/freezer'
 
 
