@@ -32,7 +32,8 @@ def bytes_for_each(arguments: argparse.Namespace, load: Load, n: int, config: ob
         broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config=config)
         before = broker.memory_mb()
         load(broker, n)
-        return (broker.memory_mb() - before) * 2**20 / n
+        after = broker.memory_mb()
+    return (after - before) * 2**20 / n
 
 
 def report(size: float, subject: str) -> None:
