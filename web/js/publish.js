@@ -52,11 +52,9 @@ const textPayload = (payload) => ({
 
 /** Put an edited message on the card. @param {Partial<Message>} changes */
 function changeMessage(changes) {
-    chosen = {...chosen, ...changes, attributes: {...chosen.attributes, ...flagsInEditor()}};
-    chosenAs = 'edited';
+    choose({...chosen, ...changes, attributes: {...chosen.attributes, ...flagsInEditor()}}, 'edited');
     const deletes = chosen.attributes.$retain && chosen.bytes == 0;
     show($('published'), ...(deletes ? [make('span.no', DELETES)] : []));
-    refreshSoon();
 }
 
 /** Only what was edited changes: the editor cannot show everything as it is. @param {Event} event */

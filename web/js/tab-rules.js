@@ -55,6 +55,7 @@ async function showAccess() {
     const [access, username, clientid, condition] = ['access', 'access-user', 'access-client', 'access-rule'].map(
         (id) => input(id).value,
     );
+    const message = chosen;
     try {
         const {
             allowed,
@@ -65,8 +66,8 @@ async function showAccess() {
             access,
             clientid,
             username: username || undefined,
-            rules: condition ? [{name: 'new', topic: chosen.topic, [access]: condition}] : undefined,
-            ...describeChosen(),
+            rules: condition ? [{name: 'new', topic: message.topic, [access]: condition}] : undefined,
+            ...describedWhole(message),
         });
         showVerdict('access-verdict', allowed, allowed ? '✓ allowed' : '– denied');
         showSentences('access-reason', [!allowed && (condition ? reason : `Rule ${rule}: ${reason}`), ...notes]);
@@ -74,6 +75,8 @@ async function showAccess() {
         showVerdict('access-verdict', false, '');
         showSentences('access-reason', [textOf(error)]);
     }
+    judgedMessages.set('access-card', message);
+    showMessage();
 }
 
 $('access-card').oninput = $('rule-search').oninput = () => refreshSoon();
