@@ -3,6 +3,26 @@
  * replay: the command replayFilter. It runs any number of messages through a filter, in many requests, and keeps the
  * state of delivery options between them. A client has one replay at a time.
  *
+ *     {"command":"replayFilter","expression":"every:1m","offset":0,"messages":[{"time":10},{"time":20}]}
+ *     {"results":[{"index":0,"state":"delivered",…},{"index":1,"state":"waits",…}],"filtersRetained":true}
+ *     {"command":"replayFilter","offset":2,"messages":[],"until":99}
+ *     {"results":[{"index":1,"state":"delivered","arrives":70.0,…}],"filtersRetained":true}
+ *
+ * This format is released. Messages and results are those of testFilter (docs/control.md), with these further keys:
+ *
+ *     command   offset           the number of messages sent before; 0 begins anew
+ *               from, until      advance the timers before the messages, and after them
+ *               topicFilter      optional; decides whether silent: watches Sparkplug commands
+ *     message   onSubscribe      true for the retained messages of a new subscription
+ *     answer    more             true if further results come with the next command
+ *               hint             the field that was probably meant, while no message has matched
+ *     result    state            a message that "waits" is reported again once it is "delivered" or "held back"
+ *               deliveryReason   why delivery options deliver it. This names only values that the replay was sent
+ *               note             once in a replay: an alarm goes on only because the message lacks a list
+ *
+ * With mean:, min: or max:, one index can be delivered twice: usually first with "payload" and "computed", and then
+ * without results. In between it can wait. A replay keeps such messages up to the limit for one client.
+ *
  * The names here follow that command. Elsewhere in the plugin, a replay is a retained message sent for a SUBSCRIBE.
  */
 #ifndef PLUGIN_REPLAY_H
