@@ -59,28 +59,32 @@ class Site:
             if part in actions:
                 actions[part]()
             elif part:
-                output += self.run_in_shell(part, address or f'--unix {self.broker.address}')
+                output += self.run_in_shell(part, address)
         return output
 
-    def run_in_shell(self, commands, address):
+    def start_shell(self, commands, address=''):
+        address = address or f'--unix {self.broker.address}'
         script = self.localize(commands.replace('sudo ', '').replace(' -p 11883', ''))
         script = script.replace('chown mosquitto:', f'chown {getpass.getuser()}')
         script = script.replace('mosquitto_passwd', f"printf '{PASSWORD}\\n{PASSWORD}\\n' | mosquitto_passwd")
         script = re.sub('mosquitto_[ps]ub', rf'\g<0> {address}', script)
-        with subprocess.Popen(
+        return subprocess.Popen(
             ['sh', '-ec', script],
             cwd=self.folder,
             env=os.environ | {'PATH': PATH},
             stdout=subprocess.PIPE,
             start_new_session=True,
-        ) as shell:
+        )
+
+    def run_in_shell(self, commands, address):
+        with self.start_shell(commands, address) as shell:
             try:
                 output, _ = shell.communicate(timeout=PATIENCE_S)
             except subprocess.TimeoutExpired:
                 os.killpg(shell.pid, signal.SIGKILL)  # mosquitto_sub would reconnect for ever
                 raise
         if shell.returncode != 0:
-            raise subprocess.CalledProcessError(shell.returncode, script, output)
+            raise subprocess.CalledProcessError(shell.returncode, shell.args, output)
         return output
 
     def connect(self, user, name='', **options):

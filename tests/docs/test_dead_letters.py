@@ -1,0 +1,269 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Runs the blocks of docs/dead-letters.md on the broker of docs/operations.md, while a publisher changes its payloads."""
+
+import itertools
+import json
+import os
+import shutil
+import subprocess
+import sys
+
+import manual
+import mqtt
+import pytest
+from cases import skip_without, to_close
+from production import FILTER, SWITCH_OFF, SYS, Site, arrived
+from stage import ROOT, Log
+
+skip_without('jq')
+
+[WHEN_IN_DOUBT] = manual.code_spans(manual.example('letters-ways'))
+*DYNAMIC_RIGHTS, ADMISSION, _ = manual.code_spans(manual.example('letters-rights'))
+SERVICE, ALERT, TRIAL = map(manual.example, ('letters-subscriber', 'letters-alert', 'letters-trial'))
+PRINT, SAVE_PAYLOAD = manual.examples('letters-read')
+MIGRATE = ROOT / '.deps/mosquitto-source/plugins/dynamic-security/migrate_to_dynsec.py'
+CONTROL = '$CONTROL/subscription-filter/v1'
+
+ORDER = b'{"id":%d,"amount":%d}'
+CHANGES = {
+    'renamed': b'{"id":%d,"total":%d}',
+    'text': b'{"id":%d,"amount":"%d EUR"}',
+    'object': b'{"id":%d,"amount":{"value":%d}}',
+    'binary': b'\x82\0\n%d\xff%d',
+    'broken': b'{"id":%d,"amount":%d,}',
+    'oversized': ORDER + b' ' * 65536,
+}
+
+
+def payloads(client):
+    taken = []
+    while messages := arrived(client):
+        taken += [message.payload for message in messages]
+    return taken
+
+
+class Shop(Site):
+    def __init__(self, setting=''):
+        super().__init__(setting)
+        self.script, self.file, self.numbers = SERVICE, self.folder / 'unread.jsonl', itertools.count()
+        self.add_user('unread', manual.example('letters-acl'))
+
+    def add_user(self, name, rights):
+        self.run(manual.example('access-login').replace('admin', name))
+        self.add_rights(rights)
+        self.reload()
+
+    def start_service(self):
+        if not self.file.exists():
+            self.run(self.script.strip() + ' -E')  # ends when it has subscribed
+        self.service = self.start_shell(self.script)
+        to_close.append(self.stop_service)
+
+    def stop_service(self):
+        self.service.kill()
+        self.service.wait()
+
+    def publish(self, *payloads, name='shop', **options):
+        publisher = self.connect('shop', name, expiry_s=0)
+        publisher.ping(b''.join(mqtt.publication('orders/new', payload, qos=1, **options) for payload in payloads))
+        publisher.disconnect(0)
+
+    def kept(self):
+        """The payloads in the file, once a mark has followed them."""
+        mark, lines = b'mark %d' % next(self.numbers), Log()
+        self.publish(mark)
+        tail = subprocess.Popen(['tail', '-fn+1', self.file], stdout=subprocess.PIPE, encoding='latin1')
+        to_close.extend([tail.wait, tail.kill])
+        lines.follow(tail.stdout)
+        lines.await_line(mark.hex())
+        arrived(self.connect('monitor', expiry_s=0))  # the broker has now read the acknowledgements
+        found = (bytes.fromhex(json.loads(line)['hex']) for line in lines.lines)
+        return [payload for payload in found if not payload.startswith(b'mark')]
+
+    def alerts(self):
+        return self.run(f'{ALERT.strip()} || echo alert') != b''
+
+
+@pytest.fixture
+def shop():
+    shop = Shop()
+    shop.start_service()
+    return shop
+
+
+def test_no_order_is_lost_when_one_publisher_of_three_changes(shop):
+    filters = {'plain': FILTER, 'in-doubt': WHEN_IN_DOUBT}
+    got = {name: [] for name in filters}
+    large, changed = [], []
+
+    def connect():
+        return {name: shop.connect('billing', name) for name in filters}
+
+    def publish_orders():
+        for change in CHANGES.values():
+            for name, form in ('a', ORDER), ('b', ORDER), ('c', change):
+                orders = [form % (next(shop.numbers), amount) for amount in (20, 500) * 10]
+                shop.publish(*orders, name=name)
+                large.extend(orders[1::2])
+                if form != ORDER:
+                    changed.extend(orders)
+
+    def collect(clients):
+        assert shop.kept() == changed
+        for name, client in clients.items():
+            got[name] += [payload for payload in payloads(client) if not payload.startswith(b'mark')]
+            client.disconnect()
+
+    clients = connect()
+    for name, client in clients.items():
+        client.subscribe(filters[name], 1)
+    publish_orders()
+    collect(clients)
+
+    shop.restart()  # the service reconnects by itself
+    publish_orders()
+    collect(connect())
+
+    shop.stop_service()
+    publish_orders()
+    shop.restart()
+    shop.start_service()
+    collect(connect())
+
+    assert (len(large), len(got['plain'])) == (540, 360)
+    assert got['plain'] == [order for order in large if order not in changed]
+    assert sorted(got['in-doubt']) == sorted({*large, *changed})
+    assert shop.alerts()
+    assert len(shop.run(PRINT).splitlines()) == len(shop.file.read_bytes().splitlines())
+
+
+def test_the_trial_raises_the_alert_and_renaming_the_file_clears_it(shop):
+    assert not shop.alerts()
+    shop.run(TRIAL)
+    assert len(shop.kept()) == 1 and shop.alerts()
+    assert shop.file.stat().st_mode & 0o077 == 0
+    shop.stop_service()
+    shop.file.rename(shop.folder / 'old.jsonl')
+    shop.start_service()
+    assert not shop.alerts() and shop.kept() == []
+
+
+def test_good_orders_and_deletions_raise_no_alert_and_no_note(shop):
+    for _ in 'filtered', 'bypassed':
+        shop.publish(*[ORDER % (1, 20), ORDER % (2, 500), b''] * 100, retain=True)
+        shop.run(SWITCH_OFF)
+    shop.broker.pass_time(11_000)
+    assert payloads(shop.subscriber('monitor', SYS + 'notes/count'))[-1] == b'0'
+    assert shop.kept() == []
+
+
+def test_empty_retained_and_crowded_messages_are_kept_once(shop):
+    shop.publish(b'')
+    shop.publish(b'retained', retain=True)
+    shop.publish(ORDER % (1, 500), properties=[('a', 'b')] * 257)
+    for _ in range(2):
+        assert shop.kept() == [b'', b'retained', ORDER % (1, 500)]
+        shop.stop_service()
+        shop.start_service()
+
+
+def test_read_the_kept_messages(shop):
+    binary, renamed = bytes(reversed(range(256))) * 2, CHANGES['renamed'] % (1234567890123456789, 500)
+    shop.publish(binary)
+    shop.publish(renamed, properties=[('class', 'secret'), ('class', 'a "b": c')])
+    shop.kept()
+    assert rb' orders/new [{"class":"secret"},{"class":"a \"b\": c"}] ' + renamed + b'\n' in shop.run(PRINT)
+    shop.run(SAVE_PAYLOAD)
+    assert (shop.folder / 'payload').read_bytes() == binary
+
+
+def test_change_the_condition_for_a_mixed_topic_and_remove_the_subscriber(shop):
+    [condition] = manual.code_spans(manual.example('letters-mixed'))
+    shop.stop_service()
+    shop.file.unlink()
+    shop.script = SERVICE.replace('.amount > 100', condition)
+    shop.start_service()
+    unreadable = [b'{"type":"order","total":500}', b'{']
+    shop.publish(b'{"type":"ping"}', b'{"type":"order","amount":500}', *unreadable)
+    assert shop.kept() == unreadable
+    shop.stop_service()
+    shop.run(shop.script.strip().replace(' -c ', ' ') + ' -E')
+    assert not shop.connect('unread', 'unread-orders').is_resumed
+
+
+def test_a_filter_on_both_names():
+    shop = Shop()
+    client = shop.subscriber(subscription=manual.code_spans(manual.example('both-names'))[0])
+    orders = [form % (1, amount) for form in (ORDER, CHANGES['renamed']) for amount in (20, 500)]
+    shop.publish(*orders)
+    assert payloads(client) == orders[1::2]
+
+
+@pytest.mark.parametrize('read', ['tenant = $username', '.tenant = $username'])
+def test_a_read_rule_must_admit_the_user(shop, read):
+    def set_rule(text):
+        shop.settings.write_text(json.dumps({'rules': [{'name': 'tenants', 'topic': 'orders/#', 'read': text}]}))
+        shop.reload()
+
+    guest = shop.subscriber(subscription=WHEN_IN_DOUBT)
+    set_rule(read)
+    shop.run(TRIAL)
+    set_rule(f'{read} {ADMISSION}')
+    orders = [form % (1, 500) for form in CHANGES.values()]
+    shop.publish(*orders, properties=[('tenant', 'shop')])
+    assert shop.kept() == orders
+    assert payloads(guest) == []
+
+
+def use_dynamic_security(shop, **rights):
+    """Convert the ACL with Mosquitto's script. Each named user also gets its rights: a type, a topic, and so on."""
+    if not MIGRATE.exists():
+        pytest.skip("Mosquitto's source is missing")
+    path = shop.folder / 'dynamic-security.json'
+    shutil.copy(MIGRATE, shop.folder)  # it writes beside itself
+    (shop.etc / 'mosquitto.conf').write_text(shop.broker.configuration)
+    shop.run(
+        f'{sys.executable} {MIGRATE.name} --acl-file /etc/mosquitto/acl --pw-file /etc/mosquitto/passwords '
+        '--conf /etc/mosquitto/mosquitto.conf '
+        f'--dynsec-lib {os.environ["MOSQUITTO_PLUGINS"]}/mosquitto_dynamic_security.so'
+    )
+    settings = json.loads(path.read_text())
+    for role in settings['roles']:
+        words = rights.get(role['rolename'].removeprefix('client-role-'), [])
+        role['acls'] += [{'acltype': kind, 'topic': topic, 'allow': True} for kind, topic in zip(words[::2], words[1::2])]
+    path.write_text(json.dumps(settings))
+    shop.broker.configuration = (shop.etc / 'mosquitto.conf').read_text()
+    shop.restart()
+
+
+def test_dynamic_security_needs_a_right_for_the_share_name():
+    shop = Shop()
+    use_dynamic_security(shop)
+    assert b'denied' in shop.run(f'exec 2>&1\n{SERVICE}')
+    shop.file.unlink()
+    use_dynamic_security(shop, unread=DYNAMIC_RIGHTS)
+    shop.start_service()
+    shop.publish(ORDER % (1, 500))
+    shop.run(TRIAL)
+    assert len(shop.kept()) == 1
+
+
+def test_the_two_rights_that_the_migration_leaves_out():
+    rights = manual.code_spans(manual.example('access-migration'))
+    jobs = rights[1] + '?.amount>100'
+    shop = Shop('plugin_opt_control true')
+    shop.add_user('admin', manual.example('console-acl'))
+
+    def answers():
+        admin = shop.subscriber('admin', CONTROL + '/response')
+        admin.ping(mqtt.publication(CONTROL, b'{"commands":[{"command":"listFilters"}]}'))
+        return payloads(admin)
+
+    use_dynamic_security(shop)
+    with pytest.raises(ConnectionError, match='is refused'):
+        shop.subscriber(subscription=jobs)
+    assert answers() == []
+
+    use_dynamic_security(shop, billing=rights[:2], admin=rights[2:])
+    shop.subscriber(subscription=jobs)
+    assert b'"billing"' in answers()[0]
