@@ -149,11 +149,13 @@ def test_the_trial_raises_the_alert_and_renaming_the_file_clears_it(shop):
 
 
 def test_good_orders_and_deletions_raise_no_alert_and_no_note(shop):
-    for _ in 'filtered', 'bypassed':
-        shop.publish(*[ORDER % (1, 20), ORDER % (2, 500), b''] * 100, retain=True)
-        shop.run(SWITCH_OFF)
+    good = [ORDER % (1, 20), ORDER % (2, 500), b'']
+    shop.publish(*good * 100, retain=True)
     shop.broker.pass_time(11_000)
     assert payloads(shop.subscriber('monitor', SYS + 'notes/count'))[-1] == b'0'
+    assert shop.kept() == []
+    shop.run(SWITCH_OFF)
+    shop.publish(*good, retain=True)
     assert shop.kept() == []
 
 
