@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the blocks of docs/dead-letters.md on the broker of docs/operations.md, while a publisher changes its payloads."""
+"""Runs the blocks of docs/dead-letters.md on the broker of docs/operations.md, while a publisher changes its payloads.
+It also moves that broker to dynamic security, as docs/access-control.md says."""
 
 import itertools
 import json
@@ -217,7 +218,7 @@ def test_a_read_rule_must_admit_the_user(shop, read):
     assert payloads(guest) == []
 
 
-def use_dynamic_security(shop, **rights):
+def use_dynamic_security(shop, allow=True, **rights):
     """Convert the ACL with Mosquitto's script. Each named user also gets its rights: a type, a topic, and so on."""
     if not MIGRATE.exists():
         pytest.skip("Mosquitto's source is missing")
@@ -232,7 +233,9 @@ def use_dynamic_security(shop, **rights):
     settings = json.loads(path.read_text())
     for role in settings['roles']:
         words = rights.get(role['rolename'].removeprefix('client-role-'), [])
-        role['acls'] += [{'acltype': kind, 'topic': topic, 'allow': True} for kind, topic in zip(words[::2], words[1::2])]
+        role['acls'] += [
+            {'acltype': kind, 'topic': topic, 'allow': allow} for kind, topic in zip(words[::2], words[1::2])
+        ]
     path.write_text(json.dumps(settings))
     shop.broker.configuration = (shop.etc / 'mosquitto.conf').read_text()
     shop.restart()
@@ -269,3 +272,12 @@ def test_the_two_rights_that_the_migration_leaves_out():
     use_dynamic_security(shop, billing=rights[:2], admin=rights[2:])
     shop.subscriber(subscription=jobs)
     assert b'"billing"' in answers()[0]
+
+
+def test_the_migration_needs_help_with_a_denied_topic():
+    shop = Shop()
+    shop.add_user('guest', 'user guest\ntopic read orders/#\ntopic deny orders/new\n')
+    use_dynamic_security(shop)
+    assert shop.amounts(shop.subscriber('guest', 'orders/#')) == [20, 500]
+    use_dynamic_security(shop, allow=False, guest=['publishClientReceive', 'orders/new'])
+    assert shop.amounts(shop.subscriber('guest', 'orders/#')) == []
