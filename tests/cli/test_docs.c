@@ -557,24 +557,14 @@ static void test_the_manual_and_more_commands(void) {
     check_document("tests/cli/options.md", 10);
 }
 
-static void test_the_truth_table_of_lists(void) {
-    struct place place = {.options = SF_OPTIONS_INIT, .table = TRUTH};
-    const char *payload = manual_example("list-payload");
-    snprintf(place.properties, sizeof place.properties, "%.*s", (int)strcspn(payload, "\n"),
-             payload);
-    take_block(&place, manual_examples("list-truths"));
-    CHECK(place.n_run >= 17, "only %zu examples", place.n_run);
-}
-
 static void test_more_examples_of_the_language(void) {
     open_files();
-    check_document("tests/cli/language.md", 340);
+    check_document("tests/cli/language.md", 370);
 }
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_the_manual_and_more_commands),
-        TEST(test_the_truth_table_of_lists),
         TEST(test_more_examples_of_the_language),
     };
     text_init();
