@@ -32,6 +32,7 @@ static void test_examples(void) {
         {"sql:(a OR b) AND (a OR b OR c)", "sql:(c OR b OR a) AND (b OR a)", true},
         {"sql:(a OR b) = TRUE", "sql:(b OR a) = TRUE", true},
         {"sql:a IS NULL OR a IS NOT NULL", "sql:a IS NOT NULL OR a IS NULL", true},
+        {"sql:a IS TRUE OR a IS UNKNOWN", "sql:a IS UNKNOWN OR a IS TRUE", true},
         {"sql:a = TRUE OR a = FALSE", "sql:a = FALSE OR a = TRUE", true},
         {"sql:a + b = 1 OR a * b = 1", "sql:a * b = 1 OR a + b = 1", true},
         {"sql:a LIKE 'x!y' OR a LIKE 'x!y' ESCAPE '!'",
