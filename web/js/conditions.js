@@ -270,7 +270,7 @@ function constantIn(text, dialect) {
 function comparisonsOf({conditions, dialect}, field) {
     return conditions.flatMap((condition) => {
         const bare = withoutStrings(condition);
-        const isSplit = dialect == 'sql' && !/\bNOT\s*\(/i.test(bare);
+        const isSplit = dialect == 'sql' && !/\bNOT\s*\(|\bIS\s+(FALSE|NOT\s+TRUE|(NOT\s+)?UNKNOWN)\b/i.test(bare);
         const pieces = (
             isSplit ? bare.replace(/\s(AND|OR)\s|[()]/gi, (joint) => '\0'.repeat(joint.length)) : bare
         ).matchAll(/[^\0\s]([^\0]*[^\0\s])?/g);
