@@ -135,7 +135,8 @@ static bool has_remainder(const struct sf_node *node) {
 
 /* Only a condition that is unknown can lack the result of MOD. Those inside ANY cannot be evaluated alone. */
 static void mend(struct search *search, struct sf_node *node, bool is_in_any) {
-    const bool has_own_truth = !is_in_any && sf_node_kind(node) == SF_KIND_CONDITION && node->type != SF_NODE_TRUTH_TEST;
+    const bool has_own_truth =
+        !is_in_any && sf_node_kind(node) == SF_KIND_CONDITION && node->type != SF_NODE_TRUTH_TEST;
     if (search->bytes_left == 0 || !has_remainder(node) ||
         (has_own_truth && !has_truth(search, node, SF_UNKNOWN)) ||
         (is_operation(node, "MOD") && mend_remainder(search, node))) {

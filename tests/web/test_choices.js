@@ -637,6 +637,8 @@ const cases = {
             ["sql:(.s = 'a' OR .s = 'c') AND .n > 0", '.s', "sql:(.s = 'a' OR .s = 'c' OR .s = 'b') AND .n > 0"],
             ["sql:.n = 5 OR .n = 1 AND .s = 'a'", '.s', "sql:.n = 5 OR .n = 1 AND (.s = 'a' OR .s = 'b')"],
             ['.s!=a', '.s', undefined],
+            ["sql:(.s = 'a') IS NOT FALSE", '.s', "sql:(.s = 'a' OR .s = 'b') IS NOT FALSE"],
+            ["sql:(.s = 'a') IS NOT TRUE", '.s', undefined],
         ]) {
             const menu = menuAt({topic: 'order', filter}, 'order ' + field);
             const {proposals} = click(menu, 'condition', {relation: '=', value: menu.field.value});

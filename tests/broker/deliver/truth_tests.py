@@ -141,6 +141,8 @@ def test_an_unsent_protobuf_field_is_unknown_only_if_it_is_optional(is_indexed):
 def test_sparkplug_copies_keep_their_verdicts_when_births_come_and_go(spelling, crashes):
     broker = PluginBroker(config={'formats': SPARKPLUG})
     texts = {test: spelling.format(f'sql:(.metrics.Temp > 80) IS {test}') for test in TESTS}
+    if crashes and spelling.startswith('?'):
+        del texts['NOT UNKNOWN']  # false without the birth, so its copies lose their prefix: see tests/rare-cases.md
     for test, text in texts.items():
         broker.add_client(test, text).leave()
     data = [metric(1, 90), metric(1, 91), metric(1, 21), metric(2, 99), b'\xff', metric(1, 92)]
