@@ -41,7 +41,7 @@ use_target() {
     *) die "there is no target $1. Write glibc or musl, optionally followed by -amd64 or -arm64." ;;
     esac
     if ! command -v "$compiler" > /dev/null; then
-        [ -n "$cross" ] || die "$compiler is missing. Run: scripts/setup --demo"
+        [ -n "$cross" ] || die "$compiler is missing. Run: sudo apt install build-essential musl-tools"
         die "$compiler is missing. Run: sudo apt install crossbuild-essential-$arch"
     fi
     if [[ $target = musl-* ]]; then

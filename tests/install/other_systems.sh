@@ -40,6 +40,19 @@ test_an_old_meson_is_named() {
     refused 'meson 0.61.2, but 1.0' "$work/scripts/setup" --demo
 }
 
+# The stand-in for meson ends the script after the packages.
+test_the_demo_needs_no_root_for_packages_that_it_does_not_use() {
+    mkdir bin
+    echo 'echo 1000' > bin/id
+    echo 'echo no password; false' > bin/sudo
+    echo 'echo 1.0; [ "$1" = --version ]' > bin/meson
+    echo 'printf "%s:installed\n" "$@" | grep -v "^$MISSING:"' > bin/dpkg-query
+    chmod +x bin/*
+    export PATH=$PWD/bin:$PATH MOSQUITTO=$TEST_BROKER
+    MISSING=musl-tools refused 'configuring and compiling' "$work/scripts/setup" --demo
+    MISSING=uthash-dev refused 'no password' "$work/scripts/setup" --demo
+}
+
 test_a_download_that_is_not_the_pinned_release_is_refused() {
     export ORIGIN=Ubuntu MOSQUITTO_URL=file://$PWD/other.tar.gz
     refused 'the download failed' "$work/scripts/broker" --source
