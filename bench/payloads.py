@@ -125,7 +125,7 @@ def find_readers(arguments: argparse.Namespace) -> dict[str, list[str]]:
     readers = {'engine': [engine]}
     if arguments.old:
         library = Path(arguments.old, 'filter/libsubfilter.so').resolve(strict=True)
-        readers['old engine'] = ['env', f'LD_PRELOAD={library}', engine]
+        readers['old engine'] = ['env', f'LD_LIBRARY_PATH={library.parent}', f'LD_PRELOAD={library.name}', engine]
     if not arguments.smoke and build_simdjson(Path(engine + '_simdjson')):
         readers |= {mode: [engine + '_simdjson', mode] for mode in ('dom', 'on-demand')}
     return readers

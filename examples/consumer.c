@@ -12,7 +12,7 @@
  *
  *     export PKG_CONFIG_PATH=build/meson-uninstalled:.deps/mosquitto/lib/pkgconfig
  *     export LD_LIBRARY_PATH=build/filter:.deps/mosquitto/lib
- *     cc examples/consumer.c -o consumer $(pkg-config --cflags --libs subfilter libmosquitto)
+ *     pkg-config --cflags --libs subfilter libmosquitto | xargs cc examples/consumer.c -o consumer
  *     ./consumer localhost 1883 'sensor/+/temperature?location=roomA&value>25'
  *
  * Prints "subscribed", then for each message "match" or "nomatch", its topic and its payload.

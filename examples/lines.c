@@ -5,7 +5,7 @@
  *
  *     export PKG_CONFIG_PATH=build/meson-uninstalled
  *     export LD_LIBRARY_PATH=build/filter
- *     cc examples/lines.c -o lines $(pkg-config --cflags --libs subfilter)
+ *     pkg-config --cflags --libs subfilter | xargs cc examples/lines.c -o lines
  *     printf '{"temp":21}\n{"temp":26.5}\n' | ./lines '.temp>25'
  */
 #include <stdio.h>

@@ -354,7 +354,8 @@ class StoppedClocks(stopped_clocks.StoppedClocks):
         if not library.exists():
             skip(f'counting needs {library}. Run scripts/setup, or set STOPPED_CLOCKS to its path')
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        self.launcher = ['env', f'--chdir={folder}', f'LD_PRELOAD={library}']
+        (folder / library.name).symlink_to(library)  # LD_PRELOAD cannot take a path with a space
+        self.launcher = ['env', f'--chdir={folder}', f'LD_PRELOAD={folder / library.name}']
         super().__init__(folder, has_fixed_date=True)
 
 

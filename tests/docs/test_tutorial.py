@@ -4,12 +4,13 @@ port and the folder differ, and the broker's clocks stand still until the reader
 
 import os
 import signal
+import shlex
 import subprocess
 from pathlib import Path
 
 import manual
 import pytest
-from brokers import reserve_port
+from brokers import preload_variables, reserve_port
 from cases import to_close
 from process import Broker
 
@@ -44,7 +45,8 @@ class Terminals:
         assert any(text in line for line in self.broker.stdout), text
 
     def start_broker(self, command):
-        self.broker = self.start(f'exec env LD_PRELOAD="$TEST_PRELOAD" {command.strip()} -v')
+        variables = shlex.join(f'{name}={value}' for name, value in preload_variables().items())
+        self.broker = self.start(f'exec env {variables} {command.strip()} -v')
         self.await_log(' running\n')
 
     def run_clients(self, commands):

@@ -167,8 +167,8 @@ static void test_the_repeat_is_the_only_alarm_of_a_sensor_that_stays_stuck(void)
 static struct program *start_mosquitto_sub(pid_t *pid_out) {
     char shell[] = "sh", option[] = "-c", command[1024];
     snprintf(command, sizeof command,
-             "echo $$; exec " TEST_BROKER_BIN
-             "/mosquitto_sub -h 127.0.0.1 -p %d -V 5 -q 1 -c -i pager -F %%t -t "
+             "echo $$; exec '" TEST_BROKER_BIN
+             "/mosquitto_sub' -h 127.0.0.1 -p %d -V 5 -q 1 -c -i pager -F %%t -t "
              "'t/%%2B?silent:1s'",
              broker_port(broker, 1));
     struct program *program = program_start((char *[]){shell, option, command, NULL});

@@ -41,7 +41,7 @@ static void await_acknowledged(const char *id) {
 static void write_passwords(struct broker *broker, const char *logins) {
     char command[1000];
     broker_write_file(broker, "passwords", logins);
-    snprintf(command, sizeof command, TEST_BROKER_BIN "/mosquitto_passwd -U %s/passwords",
+    snprintf(command, sizeof command, "'" TEST_BROKER_BIN "/mosquitto_passwd' -U %s/passwords",
              broker_dir(broker));
     REQUIRE(system(command) == 0, "%s", command);
 }

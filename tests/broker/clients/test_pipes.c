@@ -15,7 +15,7 @@ static struct program *start_search(struct broker *broker, const char *format,
                                     const char *expression) {
     char command[1024];
     snprintf(command, sizeof command,
-             "mosquitto_sub -V 5 -h 127.0.0.1 -p %d -t '#' -F %s | %s grep '%s'",
+             "mosquitto_sub -V 5 -h 127.0.0.1 -p %d -t '#' -F %s | '%s' grep '%s'",
              broker_port(broker, 1), format, TEST_CLI, expression);
     char shell[] = "sh", option[] = "-c";
     struct program *search = program_start((char *[]){shell, option, command, NULL});
@@ -88,8 +88,8 @@ static void test_the_recordings_that_grep_advises(void) {
         struct client *writer = client_open(broker, "writer");
         char command[1024];
         snprintf(command, sizeof command,
-                 "advice=$(echo '%s' | %s grep %s 2>&1 | grep -o -m 1 'mosquitto_sub .*'); "
-                 "eval \"$advice -h 127.0.0.1 -p %d -t '#'\" | %s grep %s",
+                 "advice=$(echo '%s' | '%s' grep %s 2>&1 | grep -o -m 1 'mosquitto_sub .*'); "
+                 "eval \"$advice -h 127.0.0.1 -p %d -t '#'\" | '%s' grep %s",
                  rows[i].line, TEST_CLI, rows[i].arguments, broker_port(broker, 1), TEST_CLI,
                  rows[i].arguments);
         char shell[] = "sh", option[] = "-c";

@@ -123,7 +123,7 @@ static void check_in_tool(const char *death, const char *expected) {
     }
     snprintf(command, sizeof command,
              "printf '{\"topic\":\"%%s\",\"payloadHex\":\"%%s\"}\\n' " NBIRTH
-             " 12070a015810012004 " NDEATH " '%s' | " TEST_CLI " grep --format sparkplug '" NDEATH
+             " 12070a015810012004 " NDEATH " '%s' | '" TEST_CLI "' grep --format sparkplug '" NDEATH
              "?get:.' 2>/dev/null | sed 's/.*\"payload\":\"\\(.*\\)\"}/\\1/; s/\\\\//g'",
              hex);
     struct program *tool = program_start((char *[]){shell, option, command, NULL});
@@ -236,7 +236,7 @@ static void test_a_rule_without_its_format_is_named(void) {
     CHECK(broker_await_line(broker, "without a format", "\"recipes\""), "in the log");
     char shell[] = "sh", option[] = "-c", command[LINE_BYTES];
     snprintf(command, sizeof command,
-             TEST_CLI " rules %s/config.json 2>&1 | grep -c 'recipes.*without a format'",
+             "'" TEST_CLI "' rules %s/config.json 2>&1 | grep -c 'recipes.*without a format'",
              broker_dir(broker));
     struct program *tool = program_start((char *[]){shell, option, command, NULL});
     CHECK(strcmp(program_read_line(tool), "1") == 0, "by the tool");

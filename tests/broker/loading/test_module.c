@@ -227,7 +227,7 @@ void mosquitto_free(void *memory) {
 static void test_it_exports_three_functions(void) {
     static const char *const wanted[] = {"mosquitto_plugin_cleanup", "mosquitto_plugin_init",
                                          "mosquitto_plugin_version"};
-    FILE *nm = popen("nm -D --defined-only " TEST_PLUGIN, "r");
+    FILE *nm = popen("nm -D --defined-only '" TEST_PLUGIN "'", "r");
     REQUIRE(nm != NULL, "nm");
     char line[512], type, name[256];
     bool seen[N_ROWS(wanted)] = {false};

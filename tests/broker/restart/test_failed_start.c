@@ -259,15 +259,15 @@ static void test_an_earlier_failure_raises_problems(void) {
         check_loss_shows(early_failures[i]);
     }
     begin(PERSISTENT);
-    REQUIRE(shell(TEST_BROKER " --test-config -c mosquitto.conf 2> said"), "valid");
+    REQUIRE(shell("'" TEST_BROKER "' --test-config -c mosquitto.conf 2> said"), "valid");
     check_loss_shows("--test-config");
 }
 
 /* Run the manual's commands on this broker's configuration, without changing the user. */
 static bool passes_the_test_of_the_manual(void) {
     broker_write_file(broker, "commands", manual_example("safe-test-config"));
-    return shell("sed 's,/etc/mosquitto/,,; s,/tmp/,,; s,sudo .* mosquitto ," TEST_BROKER
-                 " ,' commands | sh -e 2> said");
+    return shell("sed 's,/etc/mosquitto/,,; s,/tmp/,,; s,sudo .* mosquitto ,\"" TEST_BROKER
+                 "\" ,' commands | sh -e 2> said");
 }
 
 static void test_the_manual_tests_a_configuration_safely(void) {
