@@ -31,7 +31,7 @@ def broker(folder, settings=PLUGIN):
             assert process.has_started, ''.join(process.log)
             yield port, process.pid
         finally:
-            process.kill()
+            process.stop()
 
 
 @contextlib.contextmanager

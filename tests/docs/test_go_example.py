@@ -43,7 +43,7 @@ def stop(process):
 
 def start_broker(folder, port):
     broker = Mosquitto(folder, CONFIGURATION.format(plugin=os.environ['TEST_PLUGIN'], port=port))
-    to_close.append(lambda: stop(broker))
+    to_close.append(broker.stop)
     assert broker.has_started, broker.log
     return broker
 

@@ -70,7 +70,7 @@ def log(folder):
     main = folder / 'mosquitto.conf'
     before = main.read_text()
     with Mosquitto(folder, before + lines) as broker:
-        broker.kill()
+        broker.stop()
     [error] = [line for line in broker.log if 'not loaded' in line]
     main.write_text(before)
     follow(folder, error, lines)
@@ -94,7 +94,7 @@ def test_a_wrong_password_still_fails(advice, layout, tmp_path, monkeypatch):
                 client.ping(mqtt.publication('t', b'no', [('x', '2')]) + mqtt.publication('t', b'yes', [('x', '1')]))
                 assert [message.payload for message in client.inbox] == [b'yes']
         finally:
-            broker.kill()
+            broker.stop()
 
 
 def test_per_listener_settings_below_include_dir(tmp_path, monkeypatch):
@@ -103,5 +103,5 @@ def test_per_listener_settings_below_include_dir(tmp_path, monkeypatch):
     (tmp_path / 'mosquitto.conf').write_text(INCLUDE + PER_LISTENER + OPEN)
     package(tmp_path)
     with start(tmp_path) as broker:
-        broker.kill()
+        broker.stop()
     assert broker.has_started, broker.log

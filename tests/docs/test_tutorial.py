@@ -10,7 +10,7 @@ from pathlib import Path
 
 import manual
 import pytest
-from brokers import preload_variables, reserve_port
+from brokers import preload_variables, reserve_port, stop_in_order
 from cases import to_close
 from process import Broker
 
@@ -48,6 +48,7 @@ class Terminals:
         variables = shlex.join(f'{name}={value}' for name, value in preload_variables().items())
         self.broker = self.start(f'exec env {variables} {command.strip()} -v')
         self.await_log(' running\n')
+        to_close.append(lambda: stop_in_order(self.broker))
 
     def run_clients(self, commands):
         self.run(commands)

@@ -110,9 +110,14 @@ class Process:
     def watch(self, process: subprocess.Popen[str], output: Iterable[str]) -> None:
         self.process, self.reader = process, self.log.follow(output)
         to_close.extend([process.wait, process.kill])
+        if isinstance(process, Mosquitto):
+            to_close.append(process.stop)
 
     def stop(self, how: int = signal.SIGTERM) -> None:
-        self.process.send_signal(how)
+        if isinstance(self.process, Mosquitto) and how == signal.SIGTERM:
+            self.process.stop()
+        else:
+            self.process.send_signal(how)
         self.reader.join(PATIENCE_S)
         self.process.wait(PATIENCE_S)
 

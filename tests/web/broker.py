@@ -91,8 +91,7 @@ class Broker:
             self.log.append(line)
 
     def stop(self):
-        self.process.terminate()
-        self.process.wait()
+        self.process.stop()
         self.reader.join()
         self.process.stdout.close()
 
