@@ -27,7 +27,7 @@ has_broker() {
 
 # A copy of the scripts. Debian's suites have the versions $1, in their order, and the versions $2 can be downloaded.
 make_world() {
-    command -v dpkg-parsechangelog || exit 0
+    command -v dpkg-parsechangelog || skip 'not installed: dpkg-parsechangelog'
     cp -r "$root/scripts" .
     PATH=$PWD/bin:$PATH
     export SUITES=$1 DOWNLOADS=$2
@@ -222,7 +222,7 @@ installing() {
 }
 
 test_apt_names_the_hole_and_the_listeners() {
-    command -v dpkg || return 0
+    command -v dpkg || skip 'not installed: dpkg'
     mkdir -p etc/conf.d
     printf 'listener 9001\r\nprotocol websockets\r\n' > etc/conf.d/web.conf
     echo '#protocol websockets' > etc/mosquitto.conf
@@ -233,7 +233,7 @@ test_apt_names_the_hole_and_the_listeners() {
 }
 
 test_apt_asks_for_the_link_until_it_is_there() {
-    command -v dpkg || return 0
+    command -v dpkg || skip 'not installed: dpkg'
     mkdir -p etc/conf.d
     cp "$root/debian/00-subscription-filter.conf" etc/00-subscription-filter.conf
     installing 2.1.4 | grep '^    ln -s ' | sh

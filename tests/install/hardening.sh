@@ -24,7 +24,7 @@ compile() {
 
 test_each_missing_flag_is_named() {
     local flags
-    getconf GNU_LIBC_VERSION || return 0
+    getconf GNU_LIBC_VERSION || skip 'it needs glibc'
     read -ra flags <<< "${cmake_hardening[0]#*=} ${cmake_hardening[1]#*=}"
     compile
     "$hardened" program

@@ -83,3 +83,15 @@ def build(commit: str) -> Build:
     if not all(file.exists() for file in files):
         compile_into(folder, folder.name)
     return Build(*map(str, files))
+
+
+def plugin_or_skip(commit: str) -> str:
+    """For a case of pytest. In CI, a missing commit is a failure."""
+    import pytest  # other users of this module run without it
+
+    try:
+        return build(commit).plugin
+    except MissingCommit as missing:
+        if 'CI' in os.environ:
+            raise
+        pytest.skip(str(missing))

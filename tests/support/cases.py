@@ -8,6 +8,8 @@ import pytest
 
 # tests/conftest.py calls these at the end of each case, the last one first.
 to_close: list[Callable[[], object]] = []
+# What a case had to go without. If its other checks pass, it counts as skipped.
+not_installed: set[str] = set()
 
 
 def check(value: object, what: object) -> None:

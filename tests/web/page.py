@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from broker import Broker
-from cases import skip_without, to_close
+from cases import not_installed, skip_without, to_close
 from webdriver import PROGRAMS, Browser
 
 SOURCE = os.environ['TEST_SOURCE_DIR']
@@ -128,7 +128,7 @@ def open_editor() -> None:
 def check_accessibility() -> None:
     axe = Path(SOURCE, '.deps/axe/node_modules/axe-core/axe.min.js')
     if not axe.exists():
-        print('# not installed: axe-core')
+        not_installed.add('axe-core')
         return
     if not browser.run('return "axe" in window'):
         browser.command('Runtime.evaluate', expression=axe.read_text())

@@ -12,7 +12,8 @@ const fs = require('fs');
 const path = require('path');
 const vm = require('vm');
 
-const [tool, firstSeed = '1', nClicks = '3000'] = process.argv.slice(2);
+const defaultSeed = process.env.TEST_SEED ?? (process.env.TEST_LONG ? 1 + (Date.now() % 1e9) : 1);
+const [tool, firstSeed = defaultSeed, nClicks = '3000'] = process.argv.slice(2);
 const N_OF_A_KIND = 3; /* clicks with the same item, answers and lit controls, for which each control is tried */
 const N_CHECKED = 60; /* filters that the tool is asked about */
 

@@ -29,13 +29,12 @@ from page import (
     texts,
     try_filter,
 )
-from programs import INTERPRETERS, PROGRAMS, works
+from programs import PROGRAMS, installed
 from webdriver import END, HOME, LEFT, RIGHT, TAB
 
 pytestmark = pytest.mark.usefixtures('console')
 
 API = '$CONTROL/subscription-filter/v1'
-INSTALLED = [(name, interpreter) for name, interpreter, library in INTERPRETERS if works([*interpreter, library])]
 CODE = ['mosquitto_sub', 'Python', 'MQTT.js']
 PATIENCE_S = 120  # only a failure waits this long
 
@@ -108,7 +107,7 @@ def test_restarts_lose_nothing(group, filter):
     broker = start(text=ANONYMOUS + WEBSOCKETS + LISTENERS + manual.recommended_lines() + plugin + CONTROL)
     open_page(broker.address)
     commands = []
-    for i, (name, interpreter) in enumerate(INSTALLED):
+    for i, (name, interpreter) in enumerate(installed()):
         offer(f'{group}{i}/+', filter)
         commands.append([*interpreter, snippet(name)])
     browser.leave()
@@ -150,7 +149,7 @@ def test_refusal_is_printed(setting, complaint):
     open_snippets()
     browser.type('#snippet-user', 'stranger')
     says('#uses', 'MQTT_PASSWORD')
-    commands = [[*interpreter, snippet(name)] for name, interpreter in INSTALLED]
+    commands = [[*interpreter, snippet(name)] for name, interpreter in installed()]
     browser.leave()
     broker.stop()
     broker.text = broker.text.replace(ANONYMOUS, '' if 'password' in setting else ANONYMOUS) + setting + '\n'
@@ -163,7 +162,7 @@ def test_after_a_refused_login_a_program_goes_on_or_fails():
     broker = start()
     open_page(broker.address)
     offer('t', '.v>1')
-    commands = [[*interpreter, snippet(name)] for name, interpreter in INSTALLED]
+    commands = [[*interpreter, snippet(name)] for name, interpreter in installed()]
     browser.leave()
     broker.stop()
     text, broker.text = broker.text, broker.text.replace(ANONYMOUS, '')
@@ -174,7 +173,7 @@ def test_after_a_refused_login_a_program_goes_on_or_fails():
     broker.stop()
     broker.text = text
     broker.start()
-    for (name, _), program in zip(INSTALLED, programs):
+    for (name, _), program in zip(installed(), programs):
         if name == 'MQTT.js':
             await_filters(broker, 1)
         else:
@@ -248,7 +247,7 @@ def test_trials_cost_no_jobs():
     open_page(broker.address)
     offer('$share/other/orders', '.amount>100')
     offer('$share/workers/orders', '.amount>100', joins=False)
-    programs = [Program([*interpreter, snippet(name)]) for name, interpreter in INSTALLED]
+    programs = [Program([*interpreter, snippet(name)]) for name, interpreter in installed()]
     await_filters(broker, 1 + len(programs))
     publish_jobs(broker, 'abcd')
     assert jobs_in(worker.received()) == list('abcd')
@@ -265,7 +264,7 @@ def test_a_worker_that_is_tried_again_stays_one_member():
     browser.click('#joins')
     says('#uses', 'Add the real work')
     browser.type('#worker-name', """Zoë's "trial" \\ $1""")
-    for i, (name, interpreter) in enumerate(INSTALLED):
+    for i, (name, interpreter) in enumerate(installed()):
         offer('$share/workers/orders', f'.amount>{100 - i}')
         program = Program([*interpreter, snippet(name)])
         await_filters(broker, 1, f'.amount>{100 - i}')
@@ -334,7 +333,7 @@ def test_programs_with_the_filter_first():
     open_page(broker.address + '#topic=a/%23&filter=.unit=m/s&first=true')
     says('#result', '?.unit=m%2Fs/a/#')
     assert json.loads(snippet('Trigger or entity')) == '?.unit=m%2Fs/a/#'
-    programs = [Program([*interpreter, snippet(name)]) for name, interpreter in INSTALLED]
+    programs = [Program([*interpreter, snippet(name)]) for name, interpreter in installed()]
     await_filters(broker, len(programs))
     Client(broker).publish([('a/b', '{"unit":"m/s"}')])
     for program in programs:

@@ -624,6 +624,8 @@ static void test_the_example(void) {
     if (system("command -v socat > /dev/null") == 0) {
         line = program_read_line(example);
         CHECK(strncmp(line, "While node ", 11) == 0, "%s", line);
+    } else {
+        test_skip("ran only in part. Not installed: socat");
     }
     CHECK(program_end(example, 0) == 0, "status");
 }
