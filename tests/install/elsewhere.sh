@@ -17,4 +17,9 @@ test_the_tests_build_and_pass() {
     meson test -C build --print-errorlogs plugin-message broker-harness install-examples examples
 }
 
+test_a_missing_mosquitto_is_explained() {
+    ! pkg-config --exists 'libmosquitto >= 2.1' || skip 'this machine has Mosquitto 2.1'
+    refused 'Run scripts/setup' meson setup build "$root"
+}
+
 run_cases "$@"
