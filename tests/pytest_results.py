@@ -55,6 +55,13 @@ def test_arguments_choose_cases(tmp_path):
     assert run(tmp_path, CASES, 'misspelt').returncode != 0
 
 
+def test_a_case_that_ran_in_part_is_skipped_unless_it_fails(tmp_path):
+    (tmp_path / 'conftest.py').write_text(Path(__file__).with_name('conftest.py').read_text())
+    lacks_a_tool = 'import cases\ndef test_part():\n    cases.not_installed.add("tool")\n'
+    assert 'test_part # SKIP ran only in part. Not installed: tool' in run(tmp_path, lacks_a_tool).stdout
+    assert run(tmp_path, lacks_a_tool + '    assert False').stdout.startswith('not ok 1')
+
+
 def test_a_file_can_be_skipped(tmp_path):
     result = run(tmp_path, 'import pytest\npytest.skip("a reason", allow_module_level=True)')
     assert result.stdout.endswith(' # SKIP a reason\n1..1\n')

@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 import manual
-from cases import to_close
+from cases import not_installed, to_close
 from connection import PATIENCE_S
 from paging import EXAMPLE, PASSWORD, PATH, Broker, expect_result, serve_pages
 from scratch_system import make_scratch_system, make_wheel, run_steps
@@ -56,6 +56,8 @@ def test_the_steps_of_the_manual():
         expect((file, file.owner(), file.stat().st_mode & 0o027), (file, 'root', 0))
     if shutil.which('systemd-analyze'):
         subprocess.run(['systemd-analyze', 'verify', *UNITS.glob('pager*')], check=True)
+    else:
+        not_installed.add('systemd-analyze')
 
     edit('/etc/pager/pager.ini', 'password =', f'password = {PASSWORD}')
     edit('/etc/pager/pager.ini', 'becomes:5m', 'becomes:1s')

@@ -219,7 +219,7 @@ def parse_arguments() -> argparse.Namespace:
 def main() -> int:
     arguments = parse_arguments()
     if not plant.has_encoder():
-        print('# no Sparkplug histories: scripts/setup has not installed sparkplug-payload')
+        print('# SKIP the Sparkplug histories: scripts/setup has not installed sparkplug-payload')
     Excuses.refused = arguments.refuse
     World.is_indexed = arguments.indexed
     index_matches = 0
