@@ -22,7 +22,7 @@ from typing import Any, NamedTuple
 import builds
 
 MAX_OLD_PERCENT = 1
-MAX_REPLAYS = 10  # some histories fail only now and then
+MAX_REPLAYS = 10  # some histories fail only now and then; once a failure is new, each gets one replay
 REPLAY_TIMEOUT_S = 1800
 SHOWN_CHARACTERS = 200
 
