@@ -46,7 +46,7 @@ test_the_demo_needs_no_root_for_packages_that_it_does_not_use() {
     echo 'echo 1000' > bin/id
     echo 'echo no password; false' > bin/sudo
     echo 'echo 1.0; [ "$1" = --version ]' > bin/meson
-    echo 'printf "%s:installed\n" "$@" | grep -v "^$MISSING:"' > bin/dpkg-query
+    echo 'for name; do [ "$name" = "$MISSING" ] || echo "$name:installed"; done' > bin/dpkg-query
     chmod +x bin/*
     export PATH=$PWD/bin:$PATH MOSQUITTO=$TEST_BROKER
     MISSING=musl-tools refused 'configuring and compiling' "$work/scripts/setup" --demo
