@@ -12,7 +12,7 @@ build=${TEST_PLUGIN%/*/*}
 test_the_default_build() {
     local libc=()
     # Without the optimiser, as with musl, there is no _FORTIFY_SOURCE.
-    getconf GNU_LIBC_VERSION && grep -qE -e ' -O[123s] ' "$build/compile_commands.json" || libc=(--musl)
+    getconf GNU_LIBC_VERSION && grep -qE -e ' -O[123s] .* -o plugin/' "$build/compile_commands.json" || libc=(--musl)
     "$hardened" "${libc[@]}" "$TEST_PLUGIN" "$build/cli/mosquitto_filter" "$build/filter/libsubfilter.so"
 }
 
