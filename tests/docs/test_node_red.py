@@ -109,16 +109,15 @@ def test_a_filter_is_added_after_a_restart_and_changed_as_the_manual_says(kind):
 
 
 def check_queued_alarms(broker, program, nodes):
-    """Stop Node-RED, let 15 sensors overheat and then die, and start it. The sensor "end" comes last in each queue."""
+    """Stop Node-RED, let 15 sensors overheat and then die, and start it."""
     start = len(broker.log.lines)
     program.stop()
     broker.log.await_line('Received DISCONNECT from red', start)
-    for sensors in range(15), ['end']:
-        report(broker, sensors, 90)
-        broker.wait(61)
+    report(broker, range(15), 90)
+    broker.wait(61)
     program.start()
     for node in nodes:
-        program.log.await_line(f'{node} sensor/end/')
+        program.log.await_line(f'{node} sensor/', times=15)
         assert sensors_of(program, node) == list(range(15)), node
 
 
