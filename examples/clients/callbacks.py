@@ -7,10 +7,11 @@ If your broker has logins, remove the # before username_pw_set. With Paho 1, as 
 argument of Client. When you change a filter, unsubscribe from exactly the old string, or the session keeps both.
 """
 
+from typing import Any
+
 import paho.mqtt.client as mqtt
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
-from paho.mqtt.reasoncodes import ReasonCodes
 
 
 def on_hot(client: mqtt.Client, userdata: None, message: mqtt.MQTTMessage) -> None:
@@ -33,13 +34,13 @@ CALLBACKS = {
 }
 
 
-def on_connect(client: mqtt.Client, userdata: None, flags: object, code: ReasonCodes, properties: object) -> None:
+def on_connect(client: mqtt.Client, userdata: None, flags: object, code: Any, properties: object) -> None:
     if code.value >= 128:
         raise SystemExit(f'The connection was refused: {code}')
     client.subscribe([(subscription, 1) for subscription in CALLBACKS])
 
 
-def on_subscribe(client: mqtt.Client, userdata: None, mid: int, codes: list[ReasonCodes], properties: object) -> None:
+def on_subscribe(client: mqtt.Client, userdata: None, mid: int, codes: list[Any], properties: object) -> None:
     if any(code.value >= 128 for code in codes):
         raise SystemExit('A subscription was refused')
 
