@@ -9,7 +9,7 @@
 
 #define FILE_LINE "plugin_opt_config_file @DIR@/rules.json\n"
 #define SYS       "$SYS/broker/subscription-filter/"
-#define NO_FILE   "in force: no rules, because there is no config_file."
+#define NO_FILE   "in force: none, because there is no config_file."
 #define IDLE      "no message has matched "
 
 #define RULE(name, topic)  "{'name': '" name "', 'topic': '" topic "', 'read': 'x = 1'}"
