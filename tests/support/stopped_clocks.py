@@ -22,6 +22,10 @@ class StoppedClocks:
         with open(path, 'r+b') as file:
             self.times_ms = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
 
+    def wall_s(self) -> int:
+        """The date, while the clocks are stopped."""
+        return (self.times_ms[MONOTONIC] + self.times_ms[WALL_AHEAD]) // 1000
+
     def pass_time(self, ms: int) -> None:
         self.times_ms[MONOTONIC] += ms
 

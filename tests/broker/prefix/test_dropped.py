@@ -3,12 +3,16 @@
 
 import socket
 
+import mqtt
 import pytest
 from prefix_broker import PrefixBroker, named, restricted
 from process import STORES
 
 PREFIXED = '?.v>=0/s/#'
-MARGIN = 320  # as in dropped_copies.c
+FRESH = ['?sql:.t IS NULL OR AGE(.t) < 3/']
+ALARM_AND_CHANGES = ['?becomes&.v>=0/', '?changed:.v/']
+SMALL_QUEUE = 'max_queued_messages 30\n'
+MARGIN, MANY_COPIES = 320, 250_000  # as in dropped_copies.c
 
 
 def flood(broker, numbers, qos):
@@ -19,6 +23,30 @@ def flood(broker, numbers, qos):
 
 def prefixed(numbers):
     return [(f'?.v>=0/s/{n}', n) for n in numbers]
+
+
+def subscribe_and_leave(broker, prefixes):
+    client = broker.client(*[prefix + 's/#' for prefix in prefixes])
+    while client.messages():
+        broker.settle()
+    client.leave()
+
+
+def abandon_sessions(broker):
+    """Their copies fill all models together beyond MANY_COPIES."""
+    for number in range(100):
+        broker.client('?.v>=0/u/#', name=f'gone{number}').leave()
+    for at in range(0, 2600, 100):
+        broker.publisher.ping(b''.join(mqtt.publication(f'u/{at + n}', b'{"v":1}', (), True, 1) for n in range(100)))
+    assert MANY_COPIES <= broker.counter('remembered') <= MANY_COPIES + 1000
+
+
+def check_queued_reports(broker, prefixes):
+    """Ten reports wait for the offline client. A guess would get them wrong, because they are old, and only one is an alarm."""
+    broker.publish([{'v': v, 't': broker.clocks.wall_s()} for v in range(10)], 's/mine')
+    broker.wait(5)
+    got = [each for each in broker.client().got() if each[0].endswith('s/mine')]
+    assert got == [(prefix + 's/mine', v) for prefix in prefixes for v in range(1 if 'becomes' in prefix else 10)]
 
 
 @pytest.mark.parametrize('restarts', [False, True])
@@ -51,14 +79,75 @@ def test_the_own_will_of_a_client_keeps_its_prefix_with_qos_0():
         assert broker.client().got() == prefixed([1])
 
 
+def test_copies_beyond_a_full_queue():
+    """With many copies in all, a model grows by at most one queue in each run of the broker."""
+    with PrefixBroker('max_queued_messages 1000\n') as broker:
+        abandon_sessions(broker)
+        broker.client(PREFIXED, 's/+').leave()
+        for first in 0, 2000:
+            if first:
+                broker.restart()
+            before = broker.counter('remembered')
+            flood(broker, range(first, first + 1000), qos=1)
+            broker.reload_files()
+            flood(broker, range(first + 1000, first + 2000), qos=1)
+            assert 1000 <= broker.counter('remembered') - before <= 1000 + MARGIN + 80
+        assert named(m for m in broker.client().messages() if m.subscription_id == 1) == prefixed(range(500))
+        assert broker.counter('guessed') == 0
+
+
+@pytest.mark.parametrize('prefixes', [FRESH, ALARM_AND_CHANGES])
+def test_a_queue_has_room_after_an_overflow_with_retained_messages(prefixes):
+    with PrefixBroker(SMALL_QUEUE) as broker:
+        flood(broker, range(500), qos=1)
+        subscribe_and_leave(broker, prefixes)
+        check_queued_reports(broker, prefixes)
+
+
+def test_a_queue_has_room_beside_abandoned_sessions():
+    with PrefixBroker(SMALL_QUEUE) as broker:
+        abandon_sessions(broker)
+        flood(broker, range(500), qos=1)
+        subscribe_and_leave(broker, ALARM_AND_CHANGES)
+        check_queued_reports(broker, ALARM_AND_CHANGES)
+
+
+def test_a_queue_has_room_after_a_restart_has_dropped_expired_messages():
+    with PrefixBroker('max_queued_messages 400\n') as broker:
+        subscribe_and_leave(broker, FRESH)
+        expiry_of_1_s = b'\5\2\0\0\0\1'
+        broker.publisher.ping(400 * mqtt.packet(mqtt.PUBLISH | 2, mqtt.text('s/1') + b'\0\1' + expiry_of_1_s + b'{}'))
+        broker.restart()
+        flood(broker, range(380), qos=1)
+        check_queued_reports(broker, FRESH)
+
+
+@pytest.mark.parametrize('prefixes', [FRESH, ALARM_AND_CHANGES])
+def test_a_queue_has_room_beside_topics_that_an_acl_hides(prefixes):
+    with restricted(['mine'], SMALL_QUEUE) as broker:
+        subscribe_and_leave(broker, prefixes)
+        flood(broker, range(500), qos=1)
+        check_queued_reports(broker, prefixes)
+
+
+def test_reports_of_an_ended_subscription_do_not_become_alarms_of_a_filter_with_age():
+    with PrefixBroker() as broker:
+        client = broker.client('s/#')
+        broker.publish([{'v': 0, 't': broker.clocks.wall_s()}] * 50, 's/1')
+        client.unsubscribe('s/#')
+        client.subscribe('?becomes&sql:.v = 1 AND AGE(.t) < 600/s/#', 1)
+        client.drop()
+        broker.restart()
+        assert broker.client().got() == [('s/1', 0)] * 50
+
+
 @pytest.mark.parametrize('limit', [10, 1000])
 @pytest.mark.parametrize('store', STORES)
-def test_copies_beyond_a_full_queue(limit, store):
+def test_a_full_queue_keeps_its_prefixes_in_restarts(limit, store):
     with PrefixBroker(f'max_queued_messages {limit}\n', store=store) as broker:
         broker.client(PREFIXED, 's/+').leave()
         for first in 0, 1000:
             flood(broker, range(first, first + 1000), qos=1)
-            assert broker.counter('remembered') <= limit + MARGIN + 80
             broker.restart()
         assert named(m for m in broker.client().messages() if m.subscription_id == 1) == prefixed(range(limit // 2))
         assert broker.counter('guessed') == 0
@@ -93,8 +182,9 @@ def test_retained_messages_that_an_acl_denies_are_forgotten_at_the_next_message(
         assert broker.counter('remembered') == 2
 
 
-def test_denied_copies_make_a_queue_seem_full_so_later_ones_are_guessed():
+def test_denied_copies_make_a_queue_seem_full_beside_many_others():
     with restricted([1, 499], 'max_queued_messages 10\n') as broker:
+        abandon_sessions(broker)
         broker.client(PREFIXED, 's/+').leave()
         flood(broker, range(500), qos=1)
         assert broker.client().got() == [*prefixed([1, 499]), ('s/1', 1), ('s/499', 499)]

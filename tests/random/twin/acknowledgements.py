@@ -35,6 +35,11 @@ TOPICS = ['s/1', 's/1', 's/2', 's/3/x', 'o/1']
 OVERLAPPING = [(prefix, topic) for prefix in [*CONDITIONS, ''] for topic in ['s/1', 's/+', 's/#', '+/1']]
 APART = [('?.v>3/', 's/+'), ('?.v<7/', 's/3/#'), ('', 'o/1')]
 
+# A guess gets this filter wrong, because a queued message grows old.
+FRESH = '?sql:AGE(.t) < 30/'
+CONDITIONS[FRESH] = lambda m: True
+QUEUE, N_OVERFLOWING = 200, 800
+
 
 class Kind(NamedTuple):
     steps: tuple[str, ...] = ()  # beside the usual ones
@@ -48,6 +53,7 @@ ORDINARY = {
     'denial': Kind(denied='s/2'),
     'upgrade': Kind(lines='upgrade_outgoing_qos true\n'),
     'restart': Kind(('restart',)),
+    'earlier overflow': Kind(('overflow',), f'max_queued_messages {QUEUE}\n'),
 }
 FAULTS = {
     'full queue': Kind(lines='max_queued_messages 4\n'),
@@ -94,6 +100,7 @@ class History:
                 getattr(self, step)()
                 self.read()
             self.finish()
+            self.stop()  # sanitizers report leaks here
         except AssertionError:
             print('', *self.log, sep='\n')
             raise
@@ -137,9 +144,7 @@ class History:
     def finish(self):
         if not self.client:
             self.connect()
-        self.read()
-        while self.unanswered:
-            self.acknowledge()
+        self.acknowledge_all()
         self.read_counter()
         assert self.n_counted or not self.n_guessed or not self.can_count, 'a guess is not counted'
 
@@ -199,6 +204,26 @@ class History:
                 self.answer(0)
                 self.read()
 
+    def acknowledge_all(self):
+        self.read()
+        while self.unanswered:
+            self.acknowledge()
+
+    def overflow(self):
+        """Retained messages overflow the queue. The client empties it and leaves, so later messages find room."""
+        self.subscribe((FRESH, 's/#'))
+        self.acknowledge_all()
+        self.publisher.ping(b''.join(mqtt.publication(f'many/{n}', b'1', (), True, 1) for n in range(N_OVERFLOWING)))
+        self.client.subscribe('many/#', 1)
+        self.client.unsubscribe('many/#')
+        while self.client.take(set()):
+            self.client.ping()
+        assert self.broker.newly_dropping() == ['client']
+        self.leave()
+        for _ in range(self.random.randrange(8)):
+            self.publish()
+        self.broker.pass_time(60_000)
+
     def acknowledge_any(self):
         if len(self.unanswered) > 1:
             self.answer(self.random.randrange(1, len(self.unanswered)))
@@ -216,7 +241,7 @@ class History:
 
     def publish(self):
         self.n_published += 1
-        message = {'v': self.random.randrange(10), 'u': self.random.choice(['a/b', 'c'])}
+        message = {'v': self.random.randrange(10), 'u': self.random.choice(['a/b', 'c']), 't': self.broker.clocks.wall_s()}
         topic, qos, retain = self.random.choice(TOPICS), self.random.choice([0, 1, 1, 2]), self.random.random() < 0.3
         self.log.append(f'  {self.n_published} on {topic}, QoS {qos}{", retained" * retain}: {message}')
         self.publisher.ping(publish_packets(topic, json.dumps(message).encode(), qos, retain, self.n_published))
@@ -229,12 +254,15 @@ class History:
         self.broker.start()
         self.publisher = Connection(self.broker.address, 'devices', 'device', expiry_s=0)
 
-    def restart(self):
-        self.leave()
-        self.read_counter()
+    def stop(self):
         self.broker.process.terminate()
         self.publisher.socket.close()  # wakes a broker that was about to sleep
         self.broker.await_exit()
+
+    def restart(self):
+        self.leave()
+        self.read_counter()
+        self.stop()
         if self.kind.store == 'sqlite':  # the first acknowledgement deletes all of the client's copies of a message
             self.n_in_doubt = self.n_published
         self.start()
