@@ -27,6 +27,6 @@ void failed_start_kicked(const char *id);
 
 /* WRITE before the first TICK. false: it is the hidden session's will, which must be denied. Does not return if the
  * broker has freed its data. */
-bool failed_start_may_write(const struct mosquitto *client) __attribute__((warn_unused_result));
+bool failed_start_check_write_or_exit(const struct mosquitto *client) __attribute__((warn_unused_result));
 
 #endif
