@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Each cache puts CACHE_HIT around its test whether an entry is still valid. In a build with WITHOUT_CACHES, every such
- * test fails, and tests/random/caches/ checks that this build delivers the same. docs/architecture.md lists the caches. */
+ * test fails, and tests/random/caches/ checks that this build delivers the same. Its README.md lists the caches. */
 #ifndef SUBFILTER_CACHE_H
 #define SUBFILTER_CACHE_H
 
