@@ -27,7 +27,7 @@ struct renamed_client {
     uint32_t n_left_before;         /* … and how many copies of its message came directly before it */
     struct map doubts;              /* the notes of doubted_alarms.h, from a listing until CONNECT */
     UT_hash_handle hh;
-    uint32_t offline_at; /* the last event before it disconnected */
+    uint32_t offline_at;           /* the last event before it disconnected */
     struct earlier_copies earlier; /* while it is offline */
     bool is_offline;
     bool in_table;

@@ -26,7 +26,7 @@ def prefixed(numbers):
 
 
 def subscribe_and_leave(broker, prefixes):
-    client = broker.client(*[prefix + 's/#' for prefix in prefixes])
+    client = broker.client(*[prefix + 's/#' for prefix in prefixes], window=20)
     while client.messages():
         broker.settle()
     client.leave()
@@ -36,14 +36,16 @@ def abandon_sessions(broker):
     """Their copies fill all models together beyond MANY_COPIES."""
     for number in range(100):
         broker.client('?.v>=0/u/#', name=f'gone{number}').leave()
-    for at in range(0, 2600, 100):
-        broker.publisher.ping(b''.join(mqtt.publication(f'u/{at + n}', b'{"v":1}', (), True, 1) for n in range(100)))
+    for at in range(0, 2600, 25):
+        broker.publisher.ping(b''.join(mqtt.publication(f'u/{at + n}', b'{"v":1}', (), True, 1) for n in range(25)))
     assert MANY_COPIES <= broker.counter('remembered') <= MANY_COPIES + 1000
 
 
 def check_queued_reports(broker, prefixes):
     """Ten reports wait for the offline client. A guess would get them wrong, because they are old, and only one is an alarm."""
-    broker.publish([{'v': v, 't': broker.clocks.wall_s()} for v in range(10)], 's/mine')
+    for v in range(10):
+        broker.publish([{'v': v, 't': broker.clocks.wall_s()}], 's/mine')
+        broker.settle()
     broker.wait(5)
     got = [each for each in broker.client().got() if each[0].endswith('s/mine')]
     assert got == [(prefix + 's/mine', v) for prefix in prefixes for v in range(1 if 'becomes' in prefix else 10)]

@@ -213,11 +213,14 @@ class History:
         """Retained messages overflow the queue. The client empties it and leaves, so later messages find room."""
         self.subscribe((FRESH, 's/#'))
         self.acknowledge_all()
-        self.publisher.ping(b''.join(mqtt.publication(f'many/{n}', b'1', (), True, 1) for n in range(N_OVERFLOWING)))
+        flood = [mqtt.publication(f'many/m{n}', b'1', (), True, 1) for n in range(N_OVERFLOWING)]
+        for at in range(0, N_OVERFLOWING, QUEUE // 2):  # the publisher's acknowledgements must not overflow
+            self.publisher.ping(b''.join(flood[at : at + QUEUE // 2]))
         self.client.subscribe('many/#', 1)
         self.client.unsubscribe('many/#')
         while self.client.take(set()):
             self.client.ping()
+            self.client.ping()  # the next copies can follow the first PINGRESP
         assert self.broker.newly_dropping() == ['client']
         self.leave()
         for _ in range(self.random.randrange(8)):
@@ -241,7 +244,11 @@ class History:
 
     def publish(self):
         self.n_published += 1
-        message = {'v': self.random.randrange(10), 'u': self.random.choice(['a/b', 'c']), 't': self.broker.clocks.wall_s()}
+        message = {
+            'v': self.random.randrange(10),
+            'u': self.random.choice(['a/b', 'c']),
+            't': self.broker.clocks.wall_s(),
+        }
         topic, qos, retain = self.random.choice(TOPICS), self.random.choice([0, 1, 1, 2]), self.random.random() < 0.3
         self.log.append(f'  {self.n_published} on {topic}, QoS {qos}{", retained" * retain}: {message}')
         self.publisher.ping(publish_packets(topic, json.dumps(message).encode(), qos, retain, self.n_published))
