@@ -10,8 +10,9 @@ from process import STORES
 
 PREFIXED = '?.v>=0/s/#'
 FRESH = ['?sql:.t IS NULL OR AGE(.t) < 3/']
-ALARM_AND_CHANGES = ['?becomes&.v>=0/', '?changed:.v/']
+ALARM_AND_CHANGES = ['?becomes&.t>0/', '?changed:.v/']
 SMALL_QUEUE = 'max_queued_messages 30\n'
+WINDOW = 20  # with more than the queue holds, the broker can drop a PINGRESP
 MARGIN, MANY_COPIES = 320, 250_000  # as in dropped_copies.c
 
 
@@ -26,7 +27,7 @@ def prefixed(numbers):
 
 
 def subscribe_and_leave(broker, prefixes):
-    client = broker.client(*[prefix + 's/#' for prefix in prefixes], window=20)
+    client = broker.client(*[prefix + 's/#' for prefix in prefixes], window=WINDOW)
     while client.messages():
         broker.settle()
     client.leave()
@@ -47,7 +48,7 @@ def check_queued_reports(broker, prefixes):
         broker.publish([{'v': v, 't': broker.clocks.wall_s()}], 's/mine')
         broker.settle()
     broker.wait(5)
-    got = [each for each in broker.client().got() if each[0].endswith('s/mine')]
+    got = [each for each in broker.client(window=WINDOW).got() if each[0].endswith('s/mine')]
     assert got == [(prefix + 's/mine', v) for prefix in prefixes for v in range(1 if 'becomes' in prefix else 10)]
 
 
