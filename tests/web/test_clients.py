@@ -87,7 +87,7 @@ def test_a_renamed_field_shows_until_it_is_repaired():
     browser.run('Object.defineProperty(document, "hidden", {value: true})')  # no refresh may divide a batch
     browser.wait('!isRefreshing')
     send([LARGE, SMALL, RENAMED] * 12)
-    says('#filters', 'at most 124')
+    says('#filters', 'up to 124')
     assert texts('#filters td:first-child a') == ['indexed', 'billing', 'audit']
     assert texts('.unreadable .no') == ['33 % of the last 36']
     for width in 390, 1280:
@@ -96,5 +96,5 @@ def test_a_renamed_field_shows_until_it_is_repaired():
         browser.save_picture(f'{os.environ["TEST_PICTURES"]}/unreadable-{width}.png')
 
     send([LARGE] * 30)
-    says('#filters', 'at most 154')
+    says('#filters', 'up to 154')
     assert texts('.unreadable')[1] == '12'
