@@ -98,3 +98,14 @@ def test_a_renamed_field_shows_until_it_is_repaired():
     send([LARGE] * 30)
     says('#filters', 'up to 154')
     assert texts('.unreadable')[1] == '12'
+
+
+def test_a_dead_letter_subscriber_without_letters_is_no_fault():
+    broker = start()
+    broker.subscribe('billing', 'orders?.amount>100')
+    broker.subscribe('unread', 'orders?sql:(.amount > 100) is unknown')
+    Client(broker).publish([('orders', SMALL)])
+    open_page(broker.address)
+    browser.click('nav [data-view=filters]')
+    says('#filters', 'never matched')
+    assert sorted(texts('#filters td.whole')) == ['never matched', 'nothing yet']
