@@ -15,12 +15,6 @@ static size_t find_advice(struct sf_text note) {
     return at;
 }
 
-static bool is_in_page_name(struct sf_text note, size_t slash) {
-    static const char folder[] = "(docs";
-    const size_t bytes = strlen(folder);
-    return slash >= bytes && memcmp(note.data + slash - bytes, folder, bytes) == 0;
-}
-
 void spelling_notes_write(void *user, const char *text, size_t bytes) {
     const struct spelling_notes *notes = user;
     const struct sf_text note = {text, bytes};
@@ -28,14 +22,17 @@ void spelling_notes_write(void *user, const char *text, size_t bytes) {
         notes->write(notes->user, text, bytes);
         return;
     }
+    const size_t advice = find_advice(note);
+    if (advice > 0 && text[advice - 1] == ';' && sf_subscription_may_be_cut(sf_text_of(notes->entry), false)) {
+        bytes = advice - 1; /* the advice would correct only a part of the filter */
+    }
     char *escaped = malloc(3 * bytes + 1);
     if (escaped == NULL) {
         return;
     }
-    const size_t advice = find_advice(note);
     char *end = escaped;
     for (size_t i = 0; i < bytes; i++) {
-        if (text[i] == '/' && i > advice && !is_in_page_name(note, i)) {
+        if (text[i] == '/' && i > advice) {
             end = stpcpy(end, "%2F");
         } else {
             *end++ = text[i];

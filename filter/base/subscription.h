@@ -19,6 +19,10 @@ bool sf_subscription_has_filter_first(struct sf_text sent);
 /* Whether it does, and the '/' that ends the expression was probably meant as a part of it. */
 bool sf_subscription_seems_cut(struct sf_text sent);
 
+/* Whether that is merely possible, so that a correction might cover only a part of the filter. `ends_with_word`: the
+ * expression ends with a text without quotes, as in ?unit=m/s/wind. */
+bool sf_subscription_may_be_cut(struct sf_text sent, bool ends_with_word);
+
 /* What to do about that, for the spelling of `sent`. Static, NUL-terminated. */
 const char *sf_subscription_cut_advice(struct sf_text sent);
 

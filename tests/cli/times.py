@@ -169,7 +169,7 @@ def test_age_of_another_column_gets_no_note():
         ('sql:FLOOR(.t) = 1', '{"t":"x"}', ".t is 'x', which is not a number"),
         ('becomes&by:5&sql:AGE(.t) > 60', SENT, 'by: needs one field'),
         ('sql:AGE(.t) < 5m', SENT, 'AGE counts seconds'),
-        ('AGE(.t)<300', SENT, 'sql:AGE(.time) < 300'),
+        ('AGE(.t)<300', SENT, 'write sql:AGE(.t) < 300'),
         *((f'sql:.t > {word}() - 300', SENT, 'sql:AGE(.time) < 300') for word in ('NOW', 'UTC', 'timestamp')),
         ('..power>100', METER, 'as in sql:."".power > 100'),
         ('."".power>100', METER, 'as in sql:."".power > 100'),

@@ -6,6 +6,9 @@
  *     ts,pad,value             08:00:00,7,30          the same: before a last "value", a number is a topic too
  *     time,room,warmth,damp    08:00:00,hall,19,40    a topic, and the fields room, warmth and damp
  *     time,value,damp          08:00:00,19,40         the fields value and damp
+ *
+ * The time is in the first column that has one, or in InfluxDB's _time. Among fields or beside "payload", a column of ON and
+ * OFF is the topic only if the filter or the subscription reads the topic.
  */
 #ifndef CLI_LOG_COLUMNS_H
 #define CLI_LOG_COLUMNS_H

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A refusal or note ends with the user's whole filter, corrected, unless the filter has two readings."""
+
+import os
+import re
+import subprocess
+
+CORRECTED = {
+    '.temp > 30 || .smoke == true': 'sql:.temp > 30 OR .smoke = TRUE',
+    'site=north or site=south': "sql:site = 'north' OR site = 'south'",
+    'fw=2.10||fw=2.11': "sql:fw = '2.10' OR fw = '2.11'",
+    'zip=01234 or zip=1234': "sql:zip = '01234' OR zip = '1234'",
+    'amount<>5': 'sql:amount <> 5',
+    'sql:.d >= 2026-12-01': "sql:.d >= '2026-12-01'",
+    'line == 3 || line == 4': 'sql:line = 3 OR line = 4',
+    '.fw=2.10 and .code!=0': '.fw=2.10&.code!=0',
+    '.id === "7"': "sql:.id = '7'",
+    'device-type=pump or retry-count>3': '''sql:"device-type" = 'pump' OR "retry-count" > 3''',
+    "sql:.probe-1.state = 'ok'": '''sql:."probe-1".state = 'ok\'''',
+    '.a === "it\'s #1"': "sql:.a = 'it''s %231'",
+    'every:1m&.a<1 or .a>.b': 'every:1m&sql:.a < 1 OR .a > .b',
+    'becomes&.a=x and .b>5': 'becomes&.a=x&.b>5',
+    '18 <= .t < 24 or .on=True': 'sql:.t >= 18 AND .t < 24 OR .on = TRUE',
+    'not .motion=true': 'sql:NOT .motion = TRUE',
+    'payload.a>1&payload.b="x"': '.a>1&.b=x',
+    'sql:region = "EU" or region = "US"': "sql:region = 'EU' OR region = 'US'",
+    'NUMBER($payload)>5': 'sql:NUMBER($payload) > 5',
+    'NUMBER(rssi)>-70': 'sql:NUMBER(rssi) > -70',
+    '?site=north or site=south/+/data': "sql:site = 'north' OR site = 'south'",
+}
+IN_DOUBT = {
+    'AND or OR': ['.t<2,.t>8', 'type=text/plain;charset=utf-8'],
+    'precedence': ['.a=1&.b=2 OR .c=3', '.a=1 || .b=2 and .c=3', 'not a=1&b=2', 'not 1 < .t < 5'],
+    'text or number': ['.fw=2.10||.fw=2.11', 'fw == 2.10 || a > 1', '.zip=01234 OR .b=1', 'fw in (2.1, 2.2)'],
+    'words would be held back': ['.code != 0 || .t > 5', '.on != true || .t > 5'],
+    'text or name': ['src = dst OR a > 1', "a='x' AND src=dst", '''a = 'x' OR b = "c"''', '.a=.b or .c=1'],
+    'text or name in quotes': ['sql:sender = "reply-to"'],
+    'the name is wrong too': ['payload["s"] == "x"', "event.type == 'x'", ".s.lower() == 'x'"],
+    'valid key-value': ['site=north OR error IS NULL', 'room=auto&.s=null'],
+    'text or nothing': ['a=null or b=1', '.mode=none or .b=1', '{env!="dev"}'],
+    'name or calculation': ['sql:end-start > 5', '.t-1>5 or .b=1', '.a-.b>5 or .b=1', 'a*b>5 or c=1', '.a>.b/2'],
+    'perhaps no User Property': ['topic=a or qos>0', 'a.b=1 or c=2', 'clientid=a or b=1', 'ON||OFF'],
+    'lists': ['.z[] != 1', '.z.length > 0 || .b=1', "LENGTH(.z)>2", ".z contains 'a'", '$[?(@.price < 10)]'],
+    'list or range': ['.a in [1,5]', '.a in [1,5)', 'user in (admins)'],
+    'signs in a text': [".n='a*' OR .b=1", ".n='a%20b' OR .b=1", r'.n="a\n" OR .b=1', '.n=“a” or .b=1'],
+    'one alarm hides the other': ['becomes&.a<1 OR .a>5'],
+    'cut by a slash': [
+        '?.b=1 or .p=a/b or .c=1/t/x',
+        '?.b=1 or .u=m/s/t',
+        '?.b=1 or .c>1/2/t',
+        "?.b='x'&.p=a/b&.c=1/t",
+    ],
+    'too long': [' or '.join(['.a=1'] * 29)],
+}
+
+
+def check(*arguments: str) -> str:
+    return subprocess.run([os.environ['TEST_CLI'], 'check', *arguments], capture_output=True, text=True).stderr
+
+
+def corrections(said: str) -> list[str]:
+    return re.findall('; write (?!a condition)(.*)', said)
+
+
+def test_one_mistake_gets_one_correction() -> None:
+    for mistake, expected in CORRECTED.items():
+        said = check(mistake)
+        assert corrections(said) == [expected] and said.count('mosquitto_filter:') == 1, said
+
+
+def test_no_correction_in_doubt() -> None:
+    for doubt, mistakes in IN_DOUBT.items():
+        for mistake in mistakes:
+            said = check(mistake)
+            assert said and not corrections(said), f'{doubt}: {said}'
+
+
+def test_a_correction_fits_the_settings() -> None:
+    for setting in '--dialects=kv', '--max-payload-bytes=0', '--max-expression-bytes=14', '--strict-integers':
+        said = check(setting, '.a<1 or .a>5')
+        assert 'a second operator' in said and not corrections(said), said
+
+
+def test_an_example_has_a_dot_only_if_the_names_have_one() -> None:
+    advice = 'rewrite the condition in SQL, where texts have single quotes, as in '
+    assert advice + "sql:a = 'x'" in check('host=a.b&v=1.5 or c=3')
+    assert advice + "sql:.a = 'x'" in check('.a=1&.b=2 or .c=3')
+    assert 'as in t>20&t<25' in check('a=1,b=2')
+
+
+def test_a_name_with_a_unit_is_not_a_function() -> None:
+    assert 'SQL' not in check('length(mm)>5&temp(C)>5&price($)>5')
