@@ -5,10 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "filter/base/name.h"
 #include "filter/explain/notes.h"
 #include "filter/host_explain.h"
 #include "filter/json/path.h"
 #include "filter/parse/canonical.h"
+#include "filter/parse/foreign.h"
+#include "filter/parse/lexer.h"
 #include "filter/parse/parse.h"
 
 void sf_note(const struct sf_notes *notes, const char *format, ...) {
@@ -52,4 +55,19 @@ bool sf_notes_parse_key(struct sf_arena *arena, struct sf_text text, struct sf_f
     struct sf_parse parse = {
         .sent = text, .arena = arena, .max_payload_bytes = SF_MAX_PAYLOAD_BYTES};
     return text.bytes > 0 && sf_parse_key(&parse, text, 0, field_out);
+}
+
+bool sf_notes_find_attribute(struct sf_text name, char attribute[SF_NOTE_ATTRIBUTE_BYTES]) {
+    struct sf_field field;
+    snprintf(attribute, SF_NOTE_ATTRIBUTE_BYTES, "$%.*s", (int)name.bytes, name.data);
+    return strcmp(attribute, SF_PAYLOAD) == 0 ||
+           sf_field_find_attribute(sf_text_of(attribute), false, &field);
+}
+
+bool sf_notes_is_surely_property(struct sf_text name) {
+    char attribute[SF_NOTE_ATTRIBUTE_BYTES];
+    return sf_is_name_start(name.data[0]) && !sf_text_has(name, '.') && !sf_text_has(name, '[') &&
+           !sf_lexer_has_keyword(name) && !sf_notes_find_attribute(name, attribute) &&
+           !sf_foreign_is_client(name) &&
+           (sf_text_has(name, '-') || sf_foreign_attribute(name) == NULL);
 }

@@ -40,7 +40,7 @@ IN_DOUBT = {
     'text or nothing': ['a=null or b=1', '.mode=none or .b=1', '{env!="dev"}'],
     'name or calculation': ['sql:end-start > 5', '.t-1>5 or .b=1', '.a-.b>5 or .b=1', 'a*b>5 or c=1', '.a>.b/2'],
     'perhaps no User Property': ['topic=a or qos>0', 'a.b=1 or c=2', 'clientid=a or b=1', 'ON||OFF'],
-    'lists': ['.z[] != 1', '.z.length > 0 || .b=1', "LENGTH(.z)>2", ".z contains 'a'", '$[?(@.price < 10)]'],
+    'lists': ['.z[] != 1', '.z.length > 0 || .b=1', 'LENGTH(.z)>2', ".z contains 'a'", '$[?(@.price < 10)]'],
     'list or range': ['.a in [1,5]', '.a in [1,5)', 'user in (admins)'],
     'signs in a text': [".n='a*' OR .b=1", ".n='a%20b' OR .b=1", r'.n="a\n" OR .b=1', '.n=“a” or .b=1'],
     'one alarm hides the other': ['becomes&.a<1 OR .a>5'],
