@@ -3,7 +3,7 @@
 """The plugin beside its alternatives: CPU time of brokers and republishers for each published message.
 
 One publisher sends 1,000 messages a second (for the mean 4,000), in bursts of ten. The systems of a task take turns, and the median round
-counts. Delivered copies are counted. The output is a table with tabs, which docs/performance.gp draws.
+counts. Delivered copies are counted. The output is a table with tabs, which docs/images/performance.gp draws.
 ActiveMQ and the republisher are left out unless Debian's activemq and python3-paho-mqtt are installed.
 The exit status is 1 if the plugin is beyond its limit, as a multiple of the second system of its task.
 """

@@ -73,7 +73,7 @@ FILTERS = {
     'list of 20': Shape(watch_list, lambda k: f'S{20 * k + k % 19}'),
     'two tags': Shape('?tag:d{}||all'.format, 'd{}'.format, 'TAGS'),
     'second clause': Shape('?.state=ON&.device=d{}'.format, 'd{}'.format),
-    # The broker searches all subscribers to remove or add one (docs/broker.md, F76), also for the end marker. That alone
+    # The broker searches all subscribers to remove or add one (docs/internals/broker.md, F76), also for the end marker. That alone
     # gives 1.1 to 1.3: see the row "churn, empty", in which the empty plugin makes the same calls.
     'churn': replace(CHEAPEST, has_churn=True, limit=1.5),
 }

@@ -185,7 +185,7 @@ CASES = {
         Case(stop, 100, ['on_disconnect']),
         Case(tenants_start, 60, ['deferred_state_restore']),
         Case(role_change, 150),
-        # The broker's searches stay quadratic (docs/broker.md, F97).
+        # The broker's searches stay quadratic (docs/internals/broker.md, F97).
         Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),
         Case(group_alarms, 50, ['turns_enlist', 'turns_receiver', 'pending_publish_qos']),
         Case(absent_group, 50, ['turns_enlist', 'turns_receiver', 'turns_is_anybody_online']),

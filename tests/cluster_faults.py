@@ -196,7 +196,7 @@ class Reader:
             await self.process.wait()
             if self.is_away:
                 return
-            # When the node is killed, mosquitto_sub 2.1.2 may end, for the same reason as a bridge (docs/broker.md, F34).
+            # When the node is killed, mosquitto_sub 2.1.2 may end, for the same reason as a bridge (docs/internals/broker.md, F34).
             await self.node.runs.wait()
             self.process = await self.open()
             if self.is_away:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * default_filters: the filters that the operator gives to clients that cannot write one, "subscriptions" in config_file
- * (docs/subscriptions.md):
+ * (docs/how-to/subscriptions.md):
  *
  *     [{"name": "home assistant", "for": "$username = 'homeassistant'", "topic": "zigbee2mqtt/+", "filter": "every:1m"}, …]
  *

@@ -79,9 +79,9 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
 }
 
 void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
-    static const char apart[] =
-        "plugin_opt_per_topic true keeps Sparkplug births and data apart, so a birth resets no "
-        "alarm, and silent: reports healthy devices. plugin_opt_per_topic device joins them; see docs/sparkplug.md";
+    static const char apart[] = "plugin_opt_per_topic true keeps Sparkplug births and data apart, so a birth resets no "
+                                "alarm, and silent: reports healthy devices. plugin_opt_per_topic device joins them; "
+                                "see docs/how-to/sparkplug.md";
     const bool has_one_type = strstr(topic_filter, "DATA/") != NULL || strstr(topic_filter, "BIRTH/") != NULL ||
                               strstr(topic_filter, "DEATH/") != NULL || strstr(topic_filter, "CMD/") != NULL;
     if (is_for_sparkplug(topic_filter) && !has_one_type && !sf_filter_delivery(filter)->is_per_topic) {

@@ -64,7 +64,7 @@ static const mosquitto_property *find_mark(const mosquitto_property *properties)
 }
 
 /* Whether we have a bridge to a node. persist-sqlite also brings back the session of a bridge that was removed, but without a
- * protocol version (docs/broker.md, F30). */
+ * protocol version (docs/internals/broker.md, F30). */
 static bool is_known(const char *node) {
     struct text_buffer id = {0};
     if (!text_buffer_join(&id, BRIDGE_PREFIX, node)) {

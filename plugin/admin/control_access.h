@@ -4,7 +4,7 @@
  * access control must allow the topics too.
  *
  * A private answer is published like any other, with User Properties that name the asker, and READ denies it to everybody
- * else. Publishing it to one client by name would skip access control (docs/broker.md, F9), and would reach another user
+ * else. Publishing it to one client by name would skip access control (docs/internals/broker.md, F9), and would reach another user
  * who has taken over the client identifier.
  */
 #ifndef PLUGIN_CONTROL_ACCESS_H

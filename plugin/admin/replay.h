@@ -8,7 +8,7 @@
  *     {"command":"replayFilter","offset":2,"messages":[],"until":99}
  *     {"results":[{"index":1,"state":"delivered","arrives":70.0,…}],"filtersRetained":true}
  *
- * This format is released. Messages and results are those of testFilter (docs/control.md), with these further keys:
+ * This format is released. Messages and results are those of testFilter (docs/reference/control.md), with these further keys:
  *
  *     command   offset           the number of messages sent before; 0 begins anew
  *               from, until      advance the timers before the messages, and after them

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * client_layout: where the members of struct mosquitto lie that are read for each copy of a message (docs/broker.md,
+ * client_layout: where the members of struct mosquitto lie that are read for each copy of a message (docs/internals/broker.md,
  * F106). The offsets are hints for the processor's cache. Nothing is read or written through them, so a wrong one only
  * costs time. The test broker-client_layout checks that they cover the right cache lines.
  */

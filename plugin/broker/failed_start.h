@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * failed_start: keeps a failed start from emptying mosquitto.db. A broker that cannot open a listener frees its
- * subscriptions and messages, sends all wills, and then saves (docs/broker.md, F98).
+ * subscriptions and messages, sends all wills, and then saves (docs/internals/broker.md, F98).
  *
  * Until the first TICK, a hidden session has a will and a subscription. When the broker asks about that will, we remove
  * the subscription. If the broker cannot find it, it has freed its data, and we end the process before it saves (F103).

@@ -24,7 +24,7 @@ __attribute__((weak)) unsigned invariant_deliveries;
 #endif
 
 /* Marks code that removes subscriptions or logs. Neither is safe during a delivery, while the broker walks its
- * subscriptions (docs/broker.md, F15). */
+ * subscriptions (docs/internals/broker.md, F15). */
 #define NOT_DURING_DELIVERY() INVARIANT(invariant_deliveries == 0)
 
 #endif

@@ -18,7 +18,7 @@ __attribute__((format(printf, 2, 3))) void log_at(int level, const char *format,
 #define log_warning(...) log_at(MOSQ_LOG_WARNING, "Warning: " PLUGIN_NAME ": " __VA_ARGS__)
 #define log_notice(...)  log_at(MOSQ_LOG_NOTICE, PLUGIN_NAME ": " __VA_ARGS__)
 
-/* Keep the lines from log_hold until log_release. At SIGHUP the broker reopens its log only after RELOAD (docs/broker.md,
+/* Keep the lines from log_hold until log_release. At SIGHUP the broker reopens its log only after RELOAD (docs/internals/broker.md,
  * F46), so they would go to the file that logrotate has moved away. Beyond 1,000 lines, or without memory, a line is
  * written at once. */
 void log_hold(void);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * property_size: how large the properties of a message are, in every build of the broker (docs/broker.md, F23).
+ * property_size: how large the properties of a message are, in every build of the broker (docs/internals/broker.md, F23).
  */
 #ifndef PLUGIN_PROPERTY_SIZE_H
 #define PLUGIN_PROPERTY_SIZE_H

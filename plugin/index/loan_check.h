@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * loan_check: the part of the self-check that only the index needs. It tests how the broker treats share groups that come
- * and go during a delivery (docs/broker.md, F117 and F118).
+ * and go during a delivery (docs/internals/broker.md, F117 and F118).
  *
  *     a kick                the will of a hidden session is published, on a topic to which that session subscribes
  *     READ for it           this session and a second one each join a new share group

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * content: a copy of what filters read of a message, to find out whether the broker asks about the same message again.
- * Addresses do not show that, because the broker reuses memory without any event in between (docs/broker.md, F12).
+ * Addresses do not show that, because the broker reuses memory without any event in between (docs/internals/broker.md, F12).
  */
 #ifndef PLUGIN_CONTENT_H
 #define PLUGIN_CONTENT_H

@@ -4,7 +4,7 @@
  * a message, so one loss would otherwise last for ever.
  *
  * MESSAGE_OUT confirms a copy. If it does not come at once, the copy is queued, dropped or denied, and the broker does
- * not say which (docs/broker.md, F42). These facts tell them apart:
+ * not say which (docs/internals/broker.md, F42). These facts tell them apart:
  *
  * - A probe (deferred_send.h) shows whether access control denies the message.
  * - Only a full queue drops a copy. Brokers without `persistence true` report the copies that they queue for a

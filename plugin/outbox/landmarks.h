@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * landmarks: shows that a message which leaves a client's queue is newer than a pending copy. The queue is in order, so
- * that copy is lost. A landmark is the address of a new message's topic (docs/broker.md, F51), and the message number
+ * that copy is lost. A landmark is the address of a new message's topic (docs/internals/broker.md, F51), and the message number
  * at that time. A landmark never becomes wrong: if the broker reuses the address, that message is newer still. So any
  * landmark may be overwritten.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * limit_warning: tells the operator what the limits of delivery options have cost a client. Each kind of loss is logged
- * at most once a minute. Only limit_warning_tick logs, so READ may call the other functions (docs/broker.md, F15).
+ * at most once a minute. Only limit_warning_tick logs, so READ may call the other functions (docs/internals/broker.md, F15).
  */
 #ifndef PLUGIN_LIMIT_WARNING_H
 #define PLUGIN_LIMIT_WARNING_H

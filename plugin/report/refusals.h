@@ -61,7 +61,7 @@ void refusals_add(struct refusals *refusals, const char *client_id, const char *
                   const struct sf_error *error);
 
 /* The broker has closed the connection of a client after a malformed packet. That may have been a SUBSCRIBE to home/#?x=1,
- * which no plugin sees (docs/broker.md, F78). Say so in the log and in the list, without a subscription. It may as well have
+ * which no plugin sees (docs/internals/broker.md, F78). Say so in the log and in the list, without a subscription. It may as well have
  * been something else, so it is not counted. */
 void refusals_add_malformed(struct refusals *refusals, const char *client_id);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * saved_groups: protects against a broker that saves share groups in mosquitto.db (docs/broker.md, F107). It would
+ * saved_groups: protects against a broker that saves share groups in mosquitto.db (docs/internals/broker.md, F107). It would
  * restore them under our internal names. These change with the rules, and a client may have left since the save, so
  * clients would get unfiltered and double messages. The start therefore removes all such subscriptions. Members with a
  * filter rejoin by their witnesses (witnesses.h), as with any broker.

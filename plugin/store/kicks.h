@@ -10,12 +10,12 @@
  * that it is gone.
  *
  * The text is never written back, because the broker may free it before our next event. The subscription stays in its
- * group all the same (docs/broker.md, F111).
+ * group all the same (docs/internals/broker.md, F111).
  *
  * The text of a stand-in is overwritten in the same way, and the real subscription is added (stand_ins.h).
  *
  * The number of the client's subscriptions shows which ones the broker has kept. Asking the broker would make it search
- * all subscribers of each topic filter, for each client of a fleet (docs/broker.md, F76).
+ * all subscribers of each topic filter, for each client of a fleet (docs/internals/broker.md, F76).
  */
 #ifndef PLUGIN_KICKS_H
 #define PLUGIN_KICKS_H

@@ -119,7 +119,7 @@ text_field() {
     message_field "$1" "$escapes"
 }
 
-# Print the schema of docs/protobuf.md as escapes, so that the demo needs no protoc. It is a FileDescriptorSet, and
+# Print the schema of docs/how-to/protobuf.md as escapes, so that the demo needs no protoc. It is a FileDescriptorSet, and
 # google/protobuf/descriptor.proto defines the numbers.
 fleet_schema() {
     local int32=5 enum=14 mode report file

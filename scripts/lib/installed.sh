@@ -18,7 +18,7 @@ warn_of_installed() {
 WARNING: this machine has Mosquitto $1, whose WebSockets have a critical security hole:
 https://mosquitto.org/blog/2026/11/version-2-1-3-released/
 Upgrade it to 2.1.4 or later. Until then, bind each listener with "protocol websockets" to 127.0.0.1, and set
-websockets_origin. See "Which Mosquitto" in docs/install.md.
+websockets_origin. See "Which Mosquitto" in docs/guide/install.md.
 TEXT
         ;;
     esac

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The broker of docs/operations.md, set up from that page's text. A folder stands for /, the listener is a Unix socket,
+"""The broker of docs/guide/operations.md, set up from that page's text. A folder stands for /, the listener is a Unix socket,
 and the test does what systemctl would."""
 
 import getpass

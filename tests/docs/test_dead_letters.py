@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the blocks of docs/dead-letters.md on the broker of docs/operations.md, while a publisher changes its payloads.
-It also moves that broker to dynamic security, as docs/access-control.md says."""
+"""Runs the blocks of docs/how-to/dead-letters.md on the broker of docs/guide/operations.md, while a publisher changes its payloads.
+It also moves that broker to dynamic security, as docs/reference/access-control.md says."""
 
 import itertools
 import json

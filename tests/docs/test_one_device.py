@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recipe "One device on a shared topic" of docs/rules.md, with devices that speak MQTT 3.1.1."""
+"""The recipe "One device on a shared topic" of docs/how-to/rules.md, with devices that speak MQTT 3.1.1."""
 
 import os
 from itertools import takewhile

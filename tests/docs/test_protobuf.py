@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Follows docs/protobuf.md with protoc, Mosquitto's clients, and the encoders of Python and JavaScript."""
+"""Follows docs/how-to/protobuf.md with protoc, Mosquitto's clients, and the encoders of Python and JavaScript."""
 
 import json
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Types the commands of docs/tutorial.md, and of the pages that use its broker, and compares their output. Only the
+"""Types the commands of docs/guide/tutorial.md, and of the pages that use its broker, and compares their output. Only the
 port and the folder differ, and the broker's clocks stand still until the reader would wait."""
 
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Takes the steps of docs/workers.md with examples/worker/worker.js. The broker has both blocks of docs/operations.md,
+"""Takes the steps of docs/how-to/workers.md with examples/worker/worker.js. The broker has both blocks of docs/guide/operations.md,
 with other paths and listeners, and without logins."""
 
 import json
@@ -153,7 +153,7 @@ def test_a_job_runs_twice_while_the_filters_differ(site):
     Worker(site, CHANGE)
     site.run(manual.example('workers-publish'))
     site.done.await_line('{"amount":500}', times=2)
-    site.log.await_line('docs/workers.md')
+    site.log.await_line('docs/how-to/workers.md')
 
 
 def test_a_narrower_filter_keeps_the_queue(site):

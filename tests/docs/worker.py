@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs examples/worker/worker.js with the commands of docs/workers.md."""
+"""Runs examples/worker/worker.js with the commands of docs/how-to/workers.md."""
 
 import os
 import shlex

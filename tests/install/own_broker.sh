@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# A user types the commands of "Another Linux" in docs/install.md, on Debian testing with its package of the broker.
+# A user types the commands of "Another Linux" in docs/guide/install.md, on Debian testing with its package of the broker.
 # containers.sh has the route for the official image, and tests/install/machine has that for a Debian package.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# A user with sudo types the commands of "Ubuntu and Raspberry Pi OS" in docs/other-installs.md. The system is a minimal Debian
+# A user with sudo types the commands of "Ubuntu and Raspberry Pi OS" in docs/how-to/other-installs.md. The system is a minimal Debian
 # whose apt says that it is Ubuntu. Instead of the download, it gets Mosquitto 2.1.2 from Debian's source package.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"

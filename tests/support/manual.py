@@ -10,7 +10,7 @@ from itertools import takewhile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PATTERNS = ('README.md', 'CHANGELOG.md', 'docs/*.md', 'docs/*.scd', 'addon/*.md', 'examples/*/README.md')
+PATTERNS = ('README.md', 'CHANGELOG.md', 'docs/**/*.md', 'docs/man/*.scd', 'addon/*.md', 'examples/*/README.md')
 PAGES = [page for pattern in PATTERNS for page in sorted(ROOT.glob(pattern))]
 MARKER = re.compile(r';? *<!-- test: (.+) -->$')
 
@@ -61,7 +61,7 @@ def code_spans(text: str) -> list[str]:
 
 
 def recommended_configuration() -> str:
-    """Both blocks of docs/operations.md, combined as that page says."""
+    """Both blocks of docs/guide/operations.md, combined as that page says."""
     instruction, addition = examples('operations-addition')
     [removed] = code_spans(instruction)
     before, after = example('operations-configuration').split(removed + '\n')

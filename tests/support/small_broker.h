@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * small_broker: the broker as a plugin sees it, without a network: sessions, subscriptions, the order in which READ is
- * called, events. docs/broker.md has the facts that it follows; the numbers below are those there.
+ * called, events. docs/internals/broker.md has the facts that it follows; the numbers below are those there.
  *
  * Clients are known by their identifier: like the broker's own, a `struct mosquitto` is freed when the client is gone, and
  * its address is used again. What a client does may close its connection, if a plugin says so.

@@ -243,7 +243,7 @@ static void test_kicks_of_hidden_sessions_change_nothing(void) {
     }
 }
 
-/* The broker would go on using a session that a kick has freed (docs/broker.md, F26). Only valgrind sees that. But the log
+/* The broker would go on using a session that a kick has freed (docs/internals/broker.md, F26). Only valgrind sees that. But the log
  * names each kicked session, so it shows whether the first marker's session is still there. */
 static void test_a_kicked_hidden_session_stays_until_it_is_deleted(void) {
     struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));

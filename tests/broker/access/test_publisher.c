@@ -355,7 +355,7 @@ static void test_an_identifier_with_the_hash_0_forges_nothing(void) {
     CHECK(client_publish(client_open(start_plugin(ON), id), &forged) == REFUSED, "denied");
 }
 
-/* persist-sqlite asks nobody before it publishes them (docs/rules.md). */
+/* persist-sqlite asks nobody before it publishes them (docs/how-to/rules.md). */
 static void test_read_rules_hold_for_restored_wills(void) {
     struct broker *broker = broker_new(PLUGIN ON RULES_LINE SQLITE);
     broker_write_file(broker, "rules.json",

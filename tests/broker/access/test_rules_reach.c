@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Where rules end, as SECURITY.md and docs/rules.md describe it: bridges, other plugins, messages from before a reload,
+ * Where rules end, as SECURITY.md and docs/how-to/rules.md describe it: bridges, other plugins, messages from before a reload,
  * and the log. test_rules.c has the ordinary ways of a message.
  */
 #include "tests/broker/harness/admin.h"

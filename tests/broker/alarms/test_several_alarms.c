@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The recipes "Several alarms on one connection" and "Alarm and all-clear" of docs/alarms.md, with
+ * The recipes "Several alarms on one connection" and "Alarm and all-clear" of docs/how-to/alarms.md, with
  * the subscriptions that the page prints. Each has its position as Subscription Identifier, from 1 on.
  */
 #include "tests/broker/harness/faults.h"

@@ -151,7 +151,7 @@ static void test_a_bridge_that_returns(void) {
     }
 }
 
-/* docs/sparkplug.md: messages with QoS 0 wait for a bridge, and a death with QoS 1 still follows them. */
+/* docs/how-to/sparkplug.md: messages with QoS 0 wait for a bridge, and a death with QoS 1 still follows them. */
 static void test_qos_0_waits_for_a_bridge(void) {
     enum { N = 30 }; /* more than max_inflight_messages */
     static const char upgrade[] = "upgrade_outgoing_qos true\n";

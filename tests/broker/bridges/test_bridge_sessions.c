@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The bridges of examples/ keep their sessions at a remote broker with persist-sqlite, which counts a session's expiry
- * from its last disconnection even if the client has returned (docs/bridges.md).
+ * from its last disconnection even if the client has returned (docs/how-to/bridges.md).
  */
 #include "tests/broker/harness/relay.h"
 #include "tests/broker/harness/scenario.h"

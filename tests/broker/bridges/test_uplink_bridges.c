@@ -2,7 +2,7 @@
  *
  * The uplink of 1.5.0, made of two bridges, keeps working for those who copied it. An edge with logins and an ACL sends
  * filtered messages over TLS to a cloud without the plugin. The edge's clocks are stopped. Also the recipe of
- * docs/bridges.md that puts a value on a topic of its own.
+ * docs/how-to/bridges.md that puts a value on a topic of its own.
  */
 #include "tests/broker/harness/admin.h"
 #include "tests/broker/harness/relay.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs the subscribers in Python and JavaScript of docs/clients.md and examples/clients/, and the snippets that escape
+ * Runs the subscribers in Python and JavaScript of docs/guide/clients.md and examples/clients/, and the snippets that escape
  * text. Each is started, gets MESSAGES, and must print those that match.
  */
 #include "tests/broker/harness/program.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * What docs/compatibility.md tells people who come from EMQX: each loss, and its way out. Several losses are
+ * What docs/how-to/compatibility.md tells people who come from EMQX: each loss, and its way out. Several losses are
  * Mosquitto's own. If a newer broker ends one, remove its row from that page. */
 #include "tests/broker/harness/scenario.h"
 

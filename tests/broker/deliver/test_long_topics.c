@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The longest topics that a client can send, on a listener with a mount point. In the broker they are longer than MQTT
- * allows (docs/broker.md, F70). */
+ * allows (docs/internals/broker.md, F70). */
 #include "tests/broker/harness/admin.h"
 #include "tests/broker/harness/scenario.h"
 #include "tests/support/protobuf_text.h"

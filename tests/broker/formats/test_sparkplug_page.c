@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Follows docs/sparkplug.md. Its commands and settings are taken from the page. */
+ * Follows docs/how-to/sparkplug.md. Its commands and settings are taken from the page. */
 #include "tests/broker/harness/program.h"
 #include "tests/broker/harness/scenario.h"
 #include "tests/support/protobuf_text.h"

@@ -105,7 +105,7 @@ const char *broker_dir(const struct broker *broker);
 void broker_pass_time(struct broker *broker, int64_t ms);
 
 /* From now on each reading takes `step_us`, which is above 0. So time passes within a callback, on any machine alike.
- * An idle broker sleeps for 100 ms between two slices of work (docs/broker.md, F32), so keep their number small. */
+ * An idle broker sleeps for 100 ms between two slices of work (docs/internals/broker.md, F32), so keep their number small. */
 void broker_step_clocks(struct broker *broker, int64_t step_us);
 
 /* Let them run in real time from now on, as a bridge needs to reconnect. The case must not need to be fast. */

@@ -175,7 +175,7 @@ topic # out 0 $SYS/broker/connection/client/ edge/
     assert 'disconnected' not in remote.log()
 
 
-# The remote ACL denies DISCARDED. With MQTT 5 and QoS 2, each denial would keep a place in the window (docs/broker.md, F36).
+# The remote ACL denies DISCARDED. With MQTT 5 and QoS 2, each denial would keep a place in the window (docs/internals/broker.md, F36).
 @pytest.mark.parametrize(
     'qos, protocol, acl',
     [(1, 'mqttv311', ''), (2, 'mqttv50', ''), (2, 'mqttv311', 'acl_file acl'), (1, 'mqttv50', 'acl_file acl')],
@@ -211,7 +211,7 @@ topic data out {qos}
     while not any(message.topic == 'data' for message in reader.inbox):
         reader.read()
 
-    # A copy that got the prefix would leak its topic in the local broker (docs/broker.md, F39).
+    # A copy that got the prefix would leak its topic in the local broker (docs/internals/broker.md, F39).
     assert {message.topic for message in reader.inbox} <= {'data', 'edge/device/state', 'edge/other/state'}
     late = connect(remote, 'late')
     subscribe(late, DISCARDED)

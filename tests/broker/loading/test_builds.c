@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-/* jemalloc aligns the smallest blocks to 8 bytes, glibc to 16 (docs/broker.md, F7). */
+/* jemalloc aligns the smallest blocks to 8 bytes, glibc to 16 (docs/internals/broker.md, F7). */
 static void test_short_subscriptions_are_filtered(void) {
     static const char *const subscriptions[] = {"t?x=1", "t?x<1.5", "t?x<1.50"};
     struct broker *broker = start_plugin("");

@@ -262,7 +262,7 @@ static void test_per_topic_cancels_a_level(void) {
 
 /* ---- retained messages ---- */
 
-/* The manual says to subscribe at each connection. docs/troubleshooting.md has the cure for repeats. */
+/* The manual says to subscribe at each connection. docs/guide/troubleshooting.md has the cure for repeats. */
 static void test_retain_handling_1_repeats_nothing(void) {
     struct broker *broker = start(PERSISTENT, "{}");
     struct client *writer = client_open(broker, "writer");

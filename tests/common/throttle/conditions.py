@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Expressions for the model: their verdict, and what docs/options.md says about the end of an alarm."""
+"""Expressions for the model: their verdict, and what docs/reference/options.md says about the end of an alarm."""
 
 import re
 from collections.abc import Callable, Iterator

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""mean:, min: and max: as docs/options.md describes them, and random messages for them.
+"""mean:, min: and max: as docs/reference/options.md describes them, and random messages for them.
 
 The model is naive: it keeps every message, and calculates each result from scratch with exact fractions. Times are in ms.
 """

@@ -59,7 +59,7 @@ def add_rule(machine, config_file):
 
 
 def add_schema(machine, system):
-    """Follows docs/protobuf.md, but runs protoc outside the machine. This replaces the config_file."""
+    """Follows docs/how-to/protobuf.md, but runs protoc outside the machine. This replaces the config_file."""
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, 'fleet.proto').write_text(manual.example('protobuf-schema'))
         subprocess.run(manual.example('protobuf-compile'), shell=True, check=True, cwd=folder)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The power fails while clients are busy. docs/guarantees.md says how much of their work may be lost.
+"""The power fails while clients are busy. docs/reference/guarantees.md says how much of their work may be lost.
 
 The seed chooses the steps and the times of the cuts. It cannot repeat the timing of the machine's kernel.
 """

@@ -92,7 +92,7 @@ static enum verdict verdict_on(const struct twin_client *client, const struct re
     return is_open ? MAY_ARRIVE : MUST_ARRIVE;
 }
 
-/* The clients are offline during a restart (docs/guarantees.md). */
+/* The clients are offline during a restart (docs/reference/guarantees.md). */
 static bool may_come_twice(const struct received_copy *copy) {
     const struct filter *filter = run.subscriptions[copy->subscription].filter;
     return filter != NULL && filter->is_alarm && run.restart_step == run.step;

@@ -251,7 +251,7 @@ def shared(topic: str) -> str:
 
 
 def sets_of_subscriptions() -> Iterator[tuple[str, dict[str, list[str]]]]:
-    """For each limit in docs/limits.md, what the clients subscribe to."""
+    """For each limit in docs/reference/limits.md, what the clients subscribe to."""
     yield 'limits of an expression', {
         'c': [
             filtered('d/0', text)

@@ -69,7 +69,7 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
         others = [
             copy for copy in stream.copies if first.time + stream.job.time <= copy.time <= deadline and deadline > due
         ]
-        # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
+        # The broker does not say for which subscription a copy has left (docs/internals/broker.md, F39).
         is_elsewhere = stream.subscription.copies_elsewhere(offer.number) and not episode.copies and not stream.job.time
         if stream.job.has_prefix and episode.end > deadline:
             is_elsewhere = is_elsewhere and reaches_callback(stream, episode, deadline)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The causes of excuses that need several conditions. Each function says whether a record shows one case of docs/edge-cases.md."""
+"""The causes of excuses that need several conditions. Each function says whether a record shows one case of docs/reference/edge-cases.md."""
 
 from episodes import Episode, Reading
 from record import NEVER, Copy, Fault, Offer
@@ -165,7 +165,7 @@ def follows_retained_press(stream: Stream, changes: list[Offer], new: Copy) -> b
 
 
 def has_equal_elsewhere(stream: Stream, offer: Offer, old: Copy | None) -> bool:
-    """A full queue has dropped this value, but not its copy for an overlapping subscription. The plugin takes one for the other (docs/broker.md, F39)."""
+    """A full queue has dropped this value, but not its copy for an overlapping subscription. The plugin takes one for the other (docs/internals/broker.md, F39)."""
     return any(
         stream.job.same(o.message, offer.message)
         and stream.during(o.time, o.time, Fault.DROPPED)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Which alarms the messages of a stream raise, according to docs/options.md."""
+"""Which alarms the messages of a stream raise, according to docs/reference/options.md."""
 
 from collections import Counter
 from dataclasses import dataclass, field

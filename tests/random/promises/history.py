@@ -388,7 +388,7 @@ def fixed_histories(store: str) -> dict[str, History]:
             back,
             ('restart',),
         ),
-        # A stop disconnects the members, but is not a broken connection (docs/broker.md, F8).
+        # A stop disconnects the members, but is not a broken connection (docs/internals/broker.md, F8).
         'first-alarm-in-group': History(
             store, [Subscriber('group', (jobs.SKIPS_FIRST,), role='group')], [report(20, 40), ('restart',), report(40)]
         ),

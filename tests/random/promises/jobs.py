@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The messages of the devices, and filters with their meaning according to docs/options.md. Times are in milliseconds."""
+"""The messages of the devices, and filters with their meaning according to docs/reference/options.md. Times are in milliseconds."""
 
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Plays histories with faults against a real broker, and checks the five promises of docs/guarantees.md. Prints TAP.
+"""Plays histories with faults against a real broker, and checks the five promises of docs/reference/guarantees.md. Prints TAP.
 
 scripts/test promises
 scripts/test promises 'queues --seed 7 --rounds 1 --shrink'

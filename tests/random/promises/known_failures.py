@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Seeds that the judges reject, with their causes. Each shows an edge case of docs/edge-cases.md, a fault of a judge, or both.
+"""Seeds that the judges reject, with their causes. Each shows an edge case of docs/reference/edge-cases.md, a fault of a judge, or both.
 
 A case passes only if its seed fails exactly as described. If the seed passes, move the case to repaired.py, and see whether the edge case
 is gone too. If it fails otherwise, either the plugin has a new fault, or the seed now draws another history.
@@ -189,7 +189,7 @@ def test_a_partial_alarm_misses_its_callback_after_a_restart_and_a_crash():
 
 
 def test_a_cut_in_a_handshake_gives_a_copy_the_prefix_of_the_one_before():
-    """With overlap, docs/client-libraries.md promises each copy's prefix only for QoS 0 and 1. The standing alarm comes again."""
+    """With overlap, docs/reference/client-libraries.md promises each copy's prefix only for QoS 0 and 1. The standing alarm comes again."""
     history = client([jobs.BECOMES, jobs.PLAIN], STALL, report(40), ('leave_midway', 'client'), window=1)
     _, breaches = judge.judge(history.prefixed(), PLUGIN)
     assert [(each.what, each.offer.number) for each in breaches] == [('a copy has the wrong prefix', 1)]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recommended configuration of broker and client, as docs/operations.md and docs/alarms.md print it."""
+"""The recommended configuration of broker and client, as docs/guide/operations.md and docs/how-to/alarms.md print it."""
 
 import getopt
 import re

@@ -12,7 +12,7 @@ RECOVERY = 70_000  # after a dropped or denied copy, sending it again may take t
 HOLD_UPS = (Fault.AWAY, Fault.SLOW, Fault.FULL, Fault.DROPPED, Fault.DENIED)
 LOSSES = (Fault.DROPPED, Fault.DENIED)
 STARTS = (Fault.RESTART, Fault.KILL)
-RESETS = (*STARTS, Fault.RELOAD, Fault.SUBSCRIBE)  # see "What survives" in docs/guarantees.md
+RESETS = (*STARTS, Fault.RELOAD, Fault.SUBSCRIBE)  # see "What survives" in docs/reference/guarantees.md
 # A start can repeat a message from the state file, and with the next report. A retained message can raise an alarm too.
 REPEATS_PER_START = {'values': 2, 'becomes': 3, 'silent': 3}
 

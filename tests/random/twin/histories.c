@@ -100,7 +100,7 @@ static void test_what_persist_sqlite_brings_back(void) {
     }
 }
 /* Dynamic security denies what is in a client's queue, and each denial takes a place of the client's window (F13 in
- * docs/broker.md). Messages that the filter holds back never were in the queue, so they take none: the next one arrives. */
+ * docs/internals/broker.md). Messages that the filter holds back never were in the queue, so they take none: the next one arrives. */
 static void test_denials_in_a_queue_that_the_filter_has_kept_short(void) {
     for (int filtered = 0; filtered <= 1; filtered++) {
         struct broker *broker = broker_new("%s" DYNSEC, filtered ? PLUGIN NO_STATE : "");
@@ -128,7 +128,7 @@ static void test_denials_in_a_queue_that_the_filter_has_kept_short(void) {
 }
 
 /* Another plugin changes the QoS and the identifier of one subscription, and removes another one. Those that the client asked for
- * may come back (docs/options.md), but the filter stays, and nothing is lost. */
+ * may come back (docs/reference/options.md), but the filter stays, and nothing is lost. */
 static void test_options_that_a_plugin_has_set(void) {
     struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));
     struct client *writer = client_open(broker, "writer");

@@ -14,7 +14,7 @@
  *     twin --count                              count the failures by their kind instead of stopping at the first
  *     twin --only 'lost'                        look only for failures of this kind
  *     twin --in-doubt                           with the excuses for markers in doubt
- *     twin --indexed                            all topic filters are "indexed" (docs/indexed.md)
+ *     twin --indexed                            all topic filters are "indexed" (docs/how-to/indexed.md)
  *     twin --no-shrink                          do not look for a shorter history that fails in the same way
  *     twin --skip 3,10-15                       leave steps out
  *
@@ -438,7 +438,7 @@ static bool run_seed(const struct mix *mix, uint64_t seed) {
     open_run(mix);
     read_skip();
     run.seed = seed;
-    /* In doubt, `changed` can deliver through an overlapping subscription (docs/edge-cases.md). */
+    /* In doubt, `changed` can deliver through an overlapping subscription (docs/reference/edge-cases.md). */
     run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
     if (run.is_indexed && has(LATE | ADDS)) {
         run.mix.features &= ~(unsigned)SHARES; /* any config_file acts as in group-without-rules */
