@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A day of a house with 100 devices: how many messages does a subscriber with options get, and how late?
 
-    bench/house.py build/cli/mosquitto_filter        the figures of docs/reference/performance.md
+    bench/house.py build/cli/mosquitto_filter        the figures of docs/how-to/throttling.md
     bench/house.py --log > house.jsonl               the day, to try other filters
 
 How often devices publish, from public sources:
