@@ -60,6 +60,9 @@ void refusals_deinit(struct refusals *refusals);
 void refusals_add(struct refusals *refusals, const char *client_id, const char *subscription,
                   const struct sf_error *error);
 
+/* Whether a client has had those five. A correction, which costs far more than a refusal, is then left out. */
+bool refusals_is_muted(const struct refusals *refusals, const char *client_id);
+
 /* The broker has closed the connection of a client after a malformed packet. That may have been a SUBSCRIBE to home/#?x=1,
  * which no plugin sees (docs/internals/broker.md, F78). Say so in the log and in the list, without a subscription. It may as well have
  * been something else, so it is not counted. */

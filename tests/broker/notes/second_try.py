@@ -115,3 +115,12 @@ def test_the_api_does_not_correct_a_part() -> None:
     broker = PluginBroker(CONTROL)
     for text in '?.b=1 or .p=a/b or .c=1/t', "?.b='x'&.p=a/b&.c=1/t":
         assert 'correction' not in broker.control('testFilter', subscription=text)
+
+
+def test_no_time_goes_into_corrections_that_the_client_is_not_told() -> None:
+    broker = PluginBroker(CONTROL)
+    client = broker.add_client('c')
+    for n in range(8):
+        with pytest.raises(ConnectionError):
+            client.subscribe(f't?.a={n} or .b=1', 1)
+    assert str(broker.control('listRefused')).count('; write sql:') == broker.log().count('; write sql:') == 5
