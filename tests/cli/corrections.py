@@ -93,6 +93,7 @@ def test_an_example_has_a_dot_only_if_the_names_have_one() -> None:
     assert advice + "sql:a = 'x'" in check('host=a.b&v=1.5 or c=3')
     assert advice + "sql:.a = 'x'" in check('.a=1&.b=2 or .c=3')
     assert 'as in t>20&t<25' in check('a=1,b=2')
+    assert 'as in sql:day >=' in check('sent>2026-06') and 'as in sql:.day >=' in check('.sent>2026-06')
 
 
 def test_a_name_with_a_unit_is_not_a_function() -> None:
