@@ -13,7 +13,7 @@ from connection import NO_LOCAL
 from prefix_broker import PrefixBroker, named
 from process import STORES
 from stage import new_port
-from work_queue import COMMANDS
+from work_queue import COMMANDS, seeds
 
 MESSAGE_EXPIRY = 0x02
 CONTROL_TOPIC = '$CONTROL/subscription-filter/v1'
@@ -401,11 +401,12 @@ def test_queued_repeats_with_qos_0_keep_their_prefixes_through_a_restart():
         assert broker.client().got() == [('?.v>1/t', 5)] * 3 + [('?changed/t', 5)]
 
 
-@pytest.mark.parametrize('seed', range(2, 8))
-def test_deferred_messages_that_differ_only_in_the_middle(seed):
+@pytest.mark.parametrize('seed', seeds(1))
+@pytest.mark.parametrize('hundreds', range(2, 8))
+def test_deferred_messages_that_differ_only_in_the_middle(hundreds, seed):
     """They leave in one turn of the broker's loop. Those for connected clients are freed at once, and later ones get their address."""
-    kinds = random.Random(seed).choices(['connected', 'away', 'no prefix', 'no prefix'], k=120)
-    topic = 't' * (1 + 100 * seed)  # with some lengths, the broker reuses addresses more often
+    kinds = random.Random(seed * hundreds).choices(['connected', 'away', 'no prefix', 'no prefix'], k=120)
+    topic = 't' * (1 + 100 * hundreds)  # with some lengths, the broker reuses addresses more often
     entries = [
         f'{topic}?every:1s&.k={k}' if kind == 'no prefix' else f'?every:1s&.k={k}/{topic}'
         for k, kind in enumerate(kinds, 100)
