@@ -39,6 +39,9 @@ IN_DOUBT = {
     'what IS tests': ['1 < .t < 5 IS NOT FALSE', '.state is unknown', '.z[] is false'],
     'half a condition': [".room == 'a' or 'b'"],
     'text or number': ['.fw=2.10||.fw=2.11', 'fw == 2.10 || a > 1', '.zip=01234 OR .b=1', 'fw in (2.1, 2.2)'],
+    'version or number': ['.fw=2.10|2.11', ".fw='2.1'|'2.2'", '.s=a|b&.fw=2.10', '.fw=2.10|beta*'],
+    'one text or several': ['.name="Doe,Jo"', '.s="this OR that"', '.user=="auth0|42"'],
+    'a text or missing': ['.s=="null"'],
     'words would be held back': ['.code != 0 || .t > 5', '.on != true || .t > 5'],
     'text or name': ['src = dst OR a > 1', "a='x' AND src=dst", '''a = 'x' OR b = "c"''', '.a=.b or .c=1'],
     'text or name in quotes': ['sql:sender = "reply-to"'],
@@ -48,6 +51,7 @@ IN_DOUBT = {
     'name or calculation': ['sql:end-start > 5', '.t-1>5 or .b=1', '.a-.b>5 or .b=1', 'a*b>5 or c=1', '.a>.b/2'],
     'perhaps no User Property': ['topic=a or qos>0', 'a.b=1 or c=2', 'clientid=a or b=1', 'ON||OFF'],
     'lists': ['.z[] != 1', '.z.length > 0 || .b=1', 'LENGTH(.z)>2', ".z contains 'a'", '$[?(@.price < 10)]'],
+    'length or field': ['msg.payload.length > 0', 'payload.length>0 or .b=1'],
     'list or range': ['.a in [1,5]', '.a in [1,5)', 'user in (admins)'],
     'signs in a text': [".n='a*' OR .b=1", ".n='a%20b' OR .b=1", r'.n="a\n" OR .b=1', '.n=“a” or .b=1'],
     'one alarm hides the other': ['becomes&.a<1 OR .a>5'],
@@ -94,6 +98,13 @@ def test_an_example_has_a_dot_only_if_the_names_have_one() -> None:
     assert advice + "sql:.a = 'x'" in check('.a=1&.b=2 or .c=3')
     assert 'as in t>20&t<25' in check('a=1,b=2')
     assert 'as in sql:day >=' in check('sent>2026-06') and 'as in sql:.day >=' in check('.sent>2026-06')
+
+
+def test_a_slash_between_quotes_gets_a_note() -> None:
+    for mistake in "?.unit=='km/h'||.unit=='mph'/car", '?.unit="km/h"/car':
+        assert '%2F' in check(mistake), mistake
+    for right in "?sql:.on = 'x'/Jo's room", "?.name=O'Neil/car":
+        assert not check(right), right
 
 
 def test_a_name_with_a_unit_is_not_a_function() -> None:
