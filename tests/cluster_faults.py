@@ -103,6 +103,7 @@ class Node:
         self.process.send_signal(how)
         await asyncio.wait_for(self.process.wait(), QUIET_S)
         await self.log
+        assert how == signal.SIGKILL or self.process.returncode == 0, f'node {self.name} has not stopped in order'
 
 
 @dataclass

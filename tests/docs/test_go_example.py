@@ -85,8 +85,7 @@ def test_it_gets_only_matching_messages_also_after_a_restart(tmp_path, port):
     broker = start_broker(tmp_path, port)
     program = start_example(tmp_path, port, EXAMPLE)
     check_deliveries(program, port)
-    broker.terminate()
-    broker.wait(PATIENCE_S)
+    broker.stop()
     start_broker(tmp_path, port)
     check_deliveries(program, port)
 
