@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/prefix/provisional.h"
 
-enum {
-    MAX_IDLE_S = 3600,
-    MAX_COPIES = 200000, /* of all clients */
-};
+enum { MAX_IDLE_S = 3600 };
 
 static void find_identifier(void *is_found, const struct unfiltered_subscription *subscription, uint64_t rank) {
     (void)rank;
@@ -18,36 +15,27 @@ bool provisional_is_needed_for_listing(const struct store *store, const struct m
 }
 
 /* If no copy has left yet, the listed ones have probably expired, were denied, or only wait for PUBCOMP. */
-bool provisional_is_needed_after_listing(const struct renamed_client *renamed) {
-    return renamed->provisional.has_sent && provisional_awaits_retained(renamed);
+bool provisional_is_needed_after_listing(const struct provisional *provisional, const struct queue_model *model) {
+    return provisional->has_sent && provisional_awaits_retained(provisional, model);
 }
 
-void provisional_await_newest(struct renamed_client *renamed, time_t now_s) {
-    renamed->provisional.awaited = renamed->queue.last_order;
-    renamed->provisional.moved_at_s = now_s;
+void provisional_await_newest(struct provisional *provisional, const struct queue_model *model, time_t now_s) {
+    provisional->awaited = model->last_order;
+    provisional->moved_at_s = now_s;
 }
 
-bool provisional_awaits_retained(const struct renamed_client *renamed) {
-    return renamed->provisional.awaited > queue_model_last_sent(&renamed->queue);
+bool provisional_awaits_retained(const struct provisional *provisional, const struct queue_model *model) {
+    return provisional->awaited > queue_model_last_sent(model);
 }
 
 /* Each model lives a whole second, because the next SUBSCRIBE may be on its way. */
-bool provisional_review(struct renamed_client *renamed, time_t now_s) {
-    struct provisional *provisional = &renamed->provisional;
-    if (!provisional_awaits_retained(renamed)) {
+bool provisional_review(struct provisional *provisional, const struct queue_model *model, time_t now_s) {
+    if (!provisional_awaits_retained(provisional, model)) {
         return now_s == provisional->moved_at_s + 1;
     }
-    if (provisional->last_sent != queue_model_last_sent(&renamed->queue)) {
-        provisional->last_sent = queue_model_last_sent(&renamed->queue);
+    if (provisional->last_sent != queue_model_last_sent(model)) {
+        provisional->last_sent = queue_model_last_sent(model);
         provisional->moved_at_s = now_s;
     }
     return now_s - provisional->moved_at_s <= MAX_IDLE_S;
-}
-
-/* The oldest model is the most likely to have only copies that will never leave. */
-struct renamed_client *provisional_find_surplus(struct renamed_client *list, const struct renamed_client *growing) {
-    if (growing->queue.counts->provisional < MAX_COPIES) {
-        return NULL;
-    }
-    return list == growing ? list->provisional.next : list;
 }

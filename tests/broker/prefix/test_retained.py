@@ -11,7 +11,7 @@ from work_queue import COMMANDS
 PLAIN, PREFIXED, ALARM = 's/+', '?.v>=0/s/+', '?becomes&.v>=0/s/+'
 OPTIONS = 2 | RETAIN_AS_PUBLISHED  # those of Node-RED
 WINDOW = 20
-MAX_IDLE_S, MAX_COPIES = 3600, 200_000  # as in provisional.c
+MAX_IDLE_S, MAX_COPIES = 3600, 200_000  # as in provisional.c and renaming.c
 
 
 def request(entry):
