@@ -30,4 +30,8 @@ bool sf_contains(struct sf_text text, struct sf_text part);
 bool sf_starts_with(struct sf_text text, struct sf_text part);
 bool sf_ends_with(struct sf_text text, struct sf_text part);
 
+static inline bool sf_has(struct sf_text text, const char *part) {
+    return sf_contains(text, sf_text_of(part));
+}
+
 #endif

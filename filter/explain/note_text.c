@@ -20,6 +20,7 @@ void sf_note(const struct sf_notes *notes, const char *format, ...) {
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+    sf_foreign_fit_dots(text, notes->filter);
     notes->write(notes->user, text, strlen(text));
 }
 

@@ -35,6 +35,7 @@ struct sf_node *sf_parse_refuse(struct sf_parse *parse, enum sf_status code, siz
             sf_error_set(parse->error, code, offset, end - offset, SF_NO_QUERY "%s",
                          parse->has_client ? SF_CONDITION : SF_WITH_GET);
         }
+        sf_foreign_fit_dots(parse->error->text, sf_parse_body(parse));
     }
     return NULL;
 }

@@ -99,6 +99,23 @@ def test_an_example_has_a_dot_only_if_the_names_have_one() -> None:
     assert advice + "sql:.a = 'x'" in check('.a=1&.b=2 or .c=3')
     assert 'as in t>20&t<25' in check('a=1,b=2')
     assert 'as in sql:day >=' in check('sent>2026-06') and 'as in sql:.day >=' in check('.sent>2026-06')
+    mistakes = [
+        '{@env!="dev"}',
+        'SELECT * WHERE @a=1',
+        'select(@a > 1) | b',
+        '@t>now',
+        'sql:@t > now - 5',
+        'sql:@a & 4',
+    ]
+    mistakes += [f'sql:@t {rest}' for rest in ('> NOW()', "> '2026-06'", "> DATE '2026-06-01'", 'IS UNKNOWN')]
+    mistakes += [f'sql:@t * 2 > {date}' for date in ('2026-06-01', '2026-06-01T08')]
+    mistakes += ['sql:@t BETWEEN 2026-06 AND 2026-07', 'sql:BIT(@a, 3) = 8', 'sql:exists(@a)', 'sql:mod(@a, 2)']
+    for mistake in mistakes:
+        for dot in '', '.':
+            said = check(mistake.replace('@', dot))
+            assert set(re.findall(r'(?:as in |value is |sql:|\()(\.?)(?:temp|day|time|status|door|[ant])\b', said)) == {
+                dot
+            }, said
 
 
 def test_a_slash_between_quotes_gets_a_note() -> None:
