@@ -185,6 +185,7 @@ def test_spaces_in_a_number():
             for number in '1_250', '-1_250.5', '12_345_678', '1_250,5':
                 result = grep_file(log % number.replace('_', space), text)
                 assert result.status == 1 and 'save numbers like 1234.5' in result.err, result
+                assert 'bare number' not in result.err, result
         assert grep(log % '1250.5', text).status == 0
         for other in '1250', '1 2', '0171 555', '1 2500', '1 250 W':
             assert 'save numbers' not in grep(log % other, text).err, other
