@@ -5,7 +5,6 @@
 #include "filter/eval/comparisons.h"
 #include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
-#include "filter/host_explain.h"
 
 /* The list in which `condition` looks for an element, if the message lacks that list. Otherwise NULL. */
 static const struct sf_field *find_missing_list(const struct sf_filter *filter,

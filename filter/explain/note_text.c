@@ -7,7 +7,6 @@
 
 #include "filter/base/name.h"
 #include "filter/explain/notes.h"
-#include "filter/host_explain.h"
 #include "filter/json/path.h"
 #include "filter/parse/canonical.h"
 #include "filter/parse/foreign.h"

@@ -4,7 +4,6 @@
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 #include "filter/explain/notes.h"
-#include "filter/host_explain.h"
 #include "filter/parse/parse.h"
 
 bool sf_filter_has_selector(const struct sf_filter *filter) {

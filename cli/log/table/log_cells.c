@@ -45,7 +45,7 @@ static bool is_escaped(struct sf_text text) {
     const struct sf_text inside = {text.data + 1, text.bytes > 1 ? text.bytes - 2 : 0};
     const bool is_open_json = text.bytes > 1 && (text.data[1] == '{' || text.data[1] == '[') &&
                               (text.bytes == 2 || sf_text_has(text, '\n'));
-    return is_open_json || sf_contains(inside, sf_text_of("\"\""));
+    return is_open_json || sf_has(inside, "\"\"");
 }
 
 /* Whether the quote at the start of the rest of a row is only text. */

@@ -47,7 +47,7 @@ static bool is_a_name(struct sf_text words) {
 }
 
 static bool has_given_separator(struct sf_text text, const struct log_options *options) {
-    return options->separator && sf_contains(text, sf_text_of(options->separator));
+    return options->separator && sf_has(text, options->separator);
 }
 
 /* Whether --separator has a space that follows only the first cell: lamp, id,time,payload */
@@ -254,7 +254,7 @@ static enum log_fit fit_cell(const struct log_header *header, const struct cell 
         const char last = sf_text_trim(row).data[sf_text_trim(row).bytes - 1];
         return role == ROLE_PAYLOAD && last != '}' && last != ']' ? FIT_DAMAGED : FIT_FOREIGN;
     }
-    if (role == ROLE_TOPIC && sf_contains(text, sf_text_of("{\""))) {
+    if (role == ROLE_TOPIC && sf_has(text, "{\"")) {
         return FIT_FOREIGN;
     }
     if (cell->column >= header->n_columns && text.bytes > 0) {
