@@ -57,17 +57,17 @@ bool sf_notes_parse_key(struct sf_arena *arena, struct sf_text text, struct sf_f
     return text.bytes > 0 && sf_parse_key(&parse, text, 0, field_out);
 }
 
-bool sf_notes_find_attribute(struct sf_text name, char attribute[SF_NOTE_ATTRIBUTE_BYTES]) {
+bool sf_notes_is_attribute(struct sf_text name) {
+    char attribute[32];
     struct sf_field field;
-    snprintf(attribute, SF_NOTE_ATTRIBUTE_BYTES, "$%.*s", (int)name.bytes, name.data);
+    snprintf(attribute, sizeof attribute, "$%.*s", (int)name.bytes, name.data);
     return strcmp(attribute, SF_PAYLOAD) == 0 ||
            sf_field_find_attribute(sf_text_of(attribute), false, &field);
 }
 
 bool sf_notes_is_surely_property(struct sf_text name) {
-    char attribute[SF_NOTE_ATTRIBUTE_BYTES];
     return sf_is_name_start(name.data[0]) && !sf_text_has(name, '.') && !sf_text_has(name, '[') &&
-           !sf_lexer_has_keyword(name) && !sf_notes_find_attribute(name, attribute) &&
+           !sf_lexer_has_keyword(name) && !sf_notes_is_attribute(name) &&
            !sf_foreign_is_client(name) &&
            (sf_text_has(name, '-') || sf_foreign_attribute(name) == NULL);
 }
