@@ -45,8 +45,9 @@ static double room_in(const struct throttle_budget *budget) {
     return 0.75 * (double)budget->max_waiting_bytes - (double)budget->waiting_bytes;
 }
 
-static void note_fuller_bytes(struct limit_warning *warning, const char *client, const struct throttle_budget *own,
-                              const struct throttle_budget *all) {
+void limit_warning_few_bytes(struct limit_warnings *warnings, enum limit_loss loss, const char *client,
+                             const struct throttle_budget *own, const struct throttle_budget *all) {
+    struct limit_warning *warning = &warnings->of[loss];
     if (own != all && room_in(own) <= room_in(all)) {
         note(warning, client, "max_waiting_bytes_per_client", own->max_waiting_bytes);
     } else {
@@ -63,7 +64,7 @@ void limit_warning_not_merged(struct limit_warnings *warnings, const char *clien
     if (own->n_topics >= own->max_topics || all->n_topics >= all->max_topics) {
         note_no_room(warning, client, own, all, 0);
     } else {
-        note_fuller_bytes(warning, client, own, all);
+        limit_warning_few_bytes(warnings, LIMIT_NOT_MERGED, client, own, all);
     }
     warning->n += n - 1;
 }
@@ -71,16 +72,6 @@ void limit_warning_not_merged(struct limit_warnings *warnings, const char *clien
 void limit_warning_topic_given_up(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *all) {
     note(&warnings->of[LIMIT_NOT_MERGED], client, "max_topics", all->max_topics);
-}
-
-void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
-                                 const struct throttle_budget *all) {
-    note_fuller_bytes(&warnings->of[LIMIT_ALARM_DROPPED], client, own, all);
-}
-
-void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
-                                  const struct throttle_budget *own, const struct throttle_budget *all) {
-    note_fuller_bytes(&warnings->of[LIMIT_ALARM_NOT_KEPT], client, own, all);
 }
 
 bool limit_warning_many_denied(struct limit_warnings *warnings, const char *client, const char *topic, size_t n) {
@@ -103,11 +94,6 @@ void limit_warning_denied_not_kept(struct limit_warnings *warnings, const char *
         note(warning, client, full == all ? "max_waiting_bytes" : "max_waiting_bytes_per_client",
              full->max_waiting_bytes);
     }
-}
-
-void limit_warning_sent_not_kept(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
-                                 const struct throttle_budget *all) {
-    note_fuller_bytes(&warnings->of[LIMIT_SENT_NOT_KEPT], client, own, all);
 }
 
 void limit_warning_many_sent(struct limit_warnings *warnings, const char *client, size_t most) {

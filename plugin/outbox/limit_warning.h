@@ -11,9 +11,9 @@
 
 enum limit_loss {
     LIMIT_NOT_REMEMBERED,
-    LIMIT_ALARM_DROPPED,
-    LIMIT_ALARM_NOT_KEPT,
-    LIMIT_SENT_NOT_KEPT,
+    LIMIT_ALARM_DROPPED,  /* pending copies have used up their share of memory */
+    LIMIT_ALARM_NOT_KEPT, /* for the same reason, an alarm cannot be sent again if the broker has dropped it */
+    LIMIT_SENT_NOT_KEPT,  /* an alarm that has left is not kept for a crash (sent_alarms.h) */
     LIMIT_NO_RESULTS,
     LIMIT_NOT_MERGED,
     LIMIT_MANY_DENIED,
@@ -47,13 +47,9 @@ void limit_warning_not_merged(struct limit_warnings *warnings, const char *clien
 void limit_warning_topic_given_up(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *all);
 
-/* An alarm was dropped, because pending copies have used up their share of memory (pending_may_use). */
-void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
-                                 const struct throttle_budget *all);
-
-/* For the same reason, an alarm cannot be sent again if the broker has dropped it. */
-void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
-                                  const struct throttle_budget *own, const struct throttle_budget *all);
+/* The client (`own`) or `all` clients have too few bytes left (pending_may_use). The log names the fuller limit. */
+void limit_warning_few_bytes(struct limit_warnings *warnings, enum limit_loss loss, const char *client,
+                             const struct throttle_budget *own, const struct throttle_budget *all);
 
 /* A subscription to `topic` has `n` denied alarms (denied_alarms.h). false: the next line names another one. */
 bool limit_warning_many_denied(struct limit_warnings *warnings, const char *client, const char *topic, size_t n);
@@ -62,9 +58,7 @@ bool limit_warning_many_denied(struct limit_warnings *warnings, const char *clie
 void limit_warning_denied_not_kept(struct limit_warnings *warnings, const char *client,
                                    const struct throttle_budget *full, const struct throttle_budget *all);
 
-/* An alarm that has left is not kept for a crash (sent_alarms.h): memory is short, or more than `most` are kept. */
-void limit_warning_sent_not_kept(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
-                                 const struct throttle_budget *all);
+/* An alarm that has left is not kept for a crash, because more than `most` are kept. */
 void limit_warning_many_sent(struct limit_warnings *warnings, const char *client, size_t most);
 
 /* A client lacks results of mean:, min: or max:. `reason` is kept, so it must be a static text (common/throttle/reason.h). */
