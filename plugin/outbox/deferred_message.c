@@ -93,19 +93,23 @@ struct deferred_message *live_message_pack(struct live_message *live) {
     return deferred_message_ref(live->packed);
 }
 
-static struct mosquitto_evt_acl_check check_with(const struct deferred_message *old, struct sf_text payload) {
-    struct mosquitto_evt_acl_check check = {.topic = old->text, .qos = old->qos, .retain = old->retain};
-    check.properties = old->properties;
-    check.payload = payload.data;
-    check.payloadlen = (uint32_t)payload.bytes;
-    return check;
+struct mosquitto_evt_acl_check deferred_message_check(const struct deferred_message *message, struct sf_text payload) {
+    return (struct mosquitto_evt_acl_check){
+        .topic = message->text,
+        .payload = payload.data,
+        .payloadlen = (uint32_t)payload.bytes,
+        .properties = message->properties,
+        .qos = message->qos,
+        .retain = message->retain,
+        .access = MOSQ_ACL_READ,
+    };
 }
 
 struct deferred_message *deferred_message_pack(struct deferred_message *message, struct throttle_budget *budget) {
     if (message->is_packed) {
         return deferred_message_ref(message);
     }
-    const struct mosquitto_evt_acl_check check = check_with(message, deferred_message_payload(message));
+    const struct mosquitto_evt_acl_check check = deferred_message_check(message, deferred_message_payload(message));
     const struct live_message live = {
         .check = &check, .number = message->number, .bytes = message->bytes, .budget = budget};
     struct deferred_message *copy = new_deferred(&live);
@@ -117,7 +121,7 @@ struct deferred_message *deferred_message_pack(struct deferred_message *message,
 
 void *deferred_message_rewrite(const void *deferred, struct sf_text payload) {
     const struct deferred_message *old = deferred;
-    const struct mosquitto_evt_acl_check check = check_with(old, payload);
+    const struct mosquitto_evt_acl_check check = deferred_message_check(old, payload);
     struct live_message live = {.check = &check,
                                 .number = old->number,
                                 .bytes = old->bytes - old->payload_bytes + payload.bytes,

@@ -36,6 +36,9 @@ static inline struct sf_text deferred_message_payload(const void *deferred) {
     return (struct sf_text){message->text + message->topic_bytes + 1, message->payload_bytes};
 }
 
+/* A READ of a message that is not packed, with this payload and without a client. */
+struct mosquitto_evt_acl_check deferred_message_check(const struct deferred_message *message, struct sf_text payload);
+
 /* The message that the broker is delivering. The first subscriber that must keep it makes a deferred message of it. */
 struct live_message {
     const struct mosquitto_evt_acl_check *check;
