@@ -9,8 +9,6 @@
 
 #include "plugin/outbox/pending.h"
 
-struct subscription;
-
 /* READ: the throttle has let a message through. Returns whether the message is
  * delivered now. If not, it is sent later, or it is a replay and older than a copy that is on its way. */
 bool ordering_live(struct schedule *schedule, const struct throttle_ticket *ticket, struct subscription *subscription,

@@ -18,8 +18,6 @@
 #include "plugin/access/permissions.h"
 #include "plugin/store/store.h"
 
-struct mosquitto;
-
 /* A rule that depends on the reader, and so allows no plain member here. NULL: there is none, or `text` is not a
  * shared subscription. */
 const struct rule *share_groups_find_rule(const struct permissions *permissions, const char *text);
