@@ -78,10 +78,8 @@ static bool has_slot(const struct sf_emitter *emitter, uint32_t slot) {
 /* Make room for one more slot. */
 static void reserve_slot(struct sf_emitter *emitter) {
     if (emitter->n_slots == emitter->slots_capacity) {
-        size_t capacity = 0;
-        emitter->slots =
-            grow(emitter, emitter->slots, emitter->n_slots, 8, sizeof *emitter->slots, &capacity);
-        emitter->slots_capacity = (uint32_t)capacity;
+        emitter->slots = grow(emitter, emitter->slots, emitter->n_slots, 8, sizeof *emitter->slots,
+                              &emitter->slots_capacity);
     }
 }
 

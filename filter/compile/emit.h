@@ -23,7 +23,7 @@ struct sf_emitter {
     /* of all fields but attributes, each once and in order of first appearance, with a reference to each */
     uint32_t *slots;
     uint32_t n_slots;
-    uint32_t slots_capacity;
+    size_t slots_capacity;
     uint16_t n_depths;
     uint16_t n_numbers;
     uint16_t n_truths;
