@@ -71,8 +71,7 @@ void sf_buffer_add_quoted(struct sf_buffer *buffer, struct sf_text text, char qu
         size_t n = found == NULL ? text.bytes : (size_t)(found - text.data) + 1;
         sf_buffer_add(buffer, text.data, n);
         sf_buffer_add(buffer, &quote, found == NULL ? 0 : 1);
-        text.data += n;
-        text.bytes -= n;
+        text = sf_text_from(text, n);
     }
     sf_buffer_add_char(buffer, quote);
 }

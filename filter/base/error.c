@@ -41,8 +41,7 @@ static void shorten(char *out, size_t longest, struct sf_text text) {
         size_t bytes = strlen(glyph.shown);
         memcpy(out + n, glyph.shown, bytes);
         n += bytes;
-        text.data += glyph.bytes;
-        text.bytes -= glyph.bytes;
+        text = sf_text_from(text, glyph.bytes);
     }
     if (text.bytes > 0) {
         memcpy(out + n, ellipsis, sizeof ellipsis - 1);

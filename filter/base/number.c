@@ -53,16 +53,10 @@ static void read_exponent(struct sf_text text, struct form *form) {
 /* Read ( digits [ "." [digits] ] | "." digits ) [ exponent ]. */
 static struct form read_form(struct sf_text text) {
     struct form form = {.is_integer = true};
-    size_t at = 0;
-    while (starts_with_digit(text, at)) {
-        at++;
-    }
+    size_t at = sf_count_digits(text, 0);
     if (at < text.bytes && text.data[at] == '.' && (at > 0 || starts_with_digit(text, at + 1))) {
         form.is_integer = false;
-        at++;
-        while (starts_with_digit(text, at)) {
-            at++;
-        }
+        at += 1 + sf_count_digits(text, at + 1);
     }
     form.digits_bytes = at;
     form.bytes = at;
@@ -140,8 +134,7 @@ static struct sf_number parse_slowly(struct sf_text text) {
     text = sf_text_trim(text);
     bool negative = text.bytes > 0 && text.data[0] == '-';
     if (text.bytes > 0 && (text.data[0] == '-' || text.data[0] == '+')) {
-        text.data++;
-        text.bytes--;
+        text = sf_text_from(text, 1);
     }
     struct form form = read_form(text);
     if (form.bytes == 0 || form.bytes < text.bytes) {
