@@ -7,8 +7,7 @@
 #include "filter/explain/advice.h"
 
 /* The list in which `condition` looks for an element, if the message lacks that list. Otherwise NULL. */
-static const struct sf_field *find_missing_list(const struct sf_filter *filter,
-                                                struct sf_message *message,
+static const struct sf_field *find_missing_list(const struct sf_advice *advice,
                                                 const struct sf_node *condition) {
     const struct sf_node *elements = sf_node_elements(condition);
     if (elements == NULL || condition->negated || condition->type == SF_NODE_IS_NULL ||
@@ -16,9 +15,9 @@ static const struct sf_field *find_missing_list(const struct sf_filter *filter,
         return NULL;
     }
     const struct sf_field *list = elements->field.argument;
-    const uint32_t slot = sf_fields_find(&filter->schema->fields, list);
+    const uint32_t slot = sf_fields_find(&advice->filter->schema->fields, list);
     struct sf_text text;
-    const bool is_missing = slot != SF_NO_SLOT && sf_read_text(message, slot, &text.data,
+    const bool is_missing = slot != SF_NO_SLOT && sf_read_text(advice->message, slot, &text.data,
                                                                &text.bytes) == SF_CONTENT_MISSING;
     return is_missing ? list : NULL;
 }
@@ -39,14 +38,13 @@ static struct sf_node *require_list(struct sf_advice *advice, const struct sf_fi
 }
 
 /* Mend the conditions from `node` on, and those below them. Under NOT, the test would have the opposite effect. */
-static void mend(struct sf_advice *advice, struct sf_message *message, struct sf_node *node,
-                 bool is_in_and) {
+static void mend(struct sf_advice *advice, struct sf_node *node, bool is_in_and) {
     for (; node != NULL; node = node->next) {
         if (node->type == SF_NODE_AND || node->type == SF_NODE_OR) {
-            mend(advice, message, node->first, node->type == SF_NODE_AND);
+            mend(advice, node->first, node->type == SF_NODE_AND);
             continue;
         }
-        const struct sf_field *list = find_missing_list(advice->filter, message, node);
+        const struct sf_field *list = find_missing_list(advice, node);
         if (list == NULL) {
             continue;
         }
@@ -65,10 +63,10 @@ void sf_filter_write_list_note(const struct sf_filter *filter, struct sf_message
     _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
     struct sf_arena arena;
     sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
-    struct sf_advice advice = {.filter = filter, .needs_sql = true, .why.arena = &arena};
+    struct sf_advice advice = {filter, message, .needs_sql = true, .why.arena = &arena};
     struct sf_node *root = sf_filter_parse(filter, &arena);
     if (root != NULL) {
-        mend(&advice, message, root, false);
+        mend(&advice, root, false);
         sf_advice_write(&advice, root, &(struct sf_notes){write, user});
     }
     sf_arena_deinit(&arena);
