@@ -282,8 +282,7 @@ bool log_time_is_stamp(struct sf_text text) {
 }
 
 bool log_time_lacks_date(struct sf_text text) {
-    const char *colon = text.bytes > 0 ? memchr(text.data, ':', text.bytes) : NULL;
-    return colon && colon - text.data <= 2;
+    return sf_text_has(text, ':') && sf_text_before(text, ':').bytes <= 2;
 }
 
 /* ---- differences ---- */
