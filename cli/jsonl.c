@@ -241,7 +241,7 @@ enum cli_exit match_lines(const struct cli *cli, FILE *in) {
     matcher.message = matcher.schema ? sf_message_new(matcher.schema) : NULL;
     enum cli_exit result = matcher.message ? log_record_init(&matcher.record) : out_of_memory();
     if (result == CLI_OK) {
-        result = read_lines(in, answer_line, &matcher);
+        result = read_rows(in, NULL, answer_line, &matcher);
     }
     log_record_deinit(&matcher.record);
     sf_message_free(matcher.message);

@@ -21,10 +21,6 @@ struct sf_text line_content(const struct line *line);
 /* Receives one line (borrowed). Any result except CLI_OK ends the reading. */
 typedef enum cli_exit take_line_fn(void *user, const struct line *line);
 
-/* Call `take` for each line of `in` that is not blank. A byte order mark is left out. Returns CLI_OK, the result of `take`, or the code of an error that was
- * reported. */
-enum cli_exit read_lines(FILE *in, take_line_fn *take, void *user);
-
 enum row_end {
     ROW_ENDS,      /* with this line */
     ROW_GOES_ON,   /* in the next line */
@@ -36,8 +32,9 @@ typedef enum row_end row_end_fn(void *user, const struct line *line, bool is_fir
 
 enum { MAX_ROW_BYTES = 16 << 20 };
 
-/* Like read_lines, but lines that `find_end` joins are taken as one, with the number of the first. A row that has
- * reached MAX_ROW_BYTES gets no further lines. */
+/* Call `take` for each line of `in` that is not blank. A byte order mark is left out. Lines that `find_end` (NULL: none)
+ * joins are taken as one, with the number of the first. A row that has reached MAX_ROW_BYTES gets no further lines.
+ * Returns CLI_OK, the result of `take`, or the code of an error that was reported. */
 enum cli_exit read_rows(FILE *in, row_end_fn *find_end, take_line_fn *take, void *user);
 
 /* Report that a line is wrong, with its number. Returns CLI_DATA. */
