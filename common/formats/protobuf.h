@@ -42,6 +42,18 @@ static inline uint64_t pb_little_endian(struct sf_text text) {
     return bits;
 }
 
+static inline double pb_as_double(uint64_t bits) {
+    double number;
+    memcpy(&number, &bits, sizeof number);
+    return number;
+}
+
+static inline double pb_as_float(uint32_t bits) {
+    float number;
+    memcpy(&number, &bits, sizeof number);
+    return (double)number;
+}
+
 /* false: it is cut off, or has more than 64 bits. */
 PB_INLINE bool pb_take_varint(struct sf_text *rest, uint64_t *value_out) {
     *value_out = 0;

@@ -62,18 +62,6 @@ static void write_integer(struct json_writer *out, const struct pb_field *value,
     }
 }
 
-static void write_float(struct json_writer *out, uint32_t bits) {
-    float number;
-    memcpy(&number, &bits, sizeof number);
-    writer_add_real(out, (double)number, true);
-}
-
-static void write_double(struct json_writer *out, uint64_t bits) {
-    double number;
-    memcpy(&number, &bits, sizeof number);
-    writer_add_real(out, number, false);
-}
-
 /* ---- arrays ---- */
 
 /* A count of four bytes, then the bits, highest first. */
@@ -237,10 +225,10 @@ void sparkplug_write_value(struct json_writer *out, const struct pb_field *value
         write_integer(out, value, type);
         break;
     case VALUE_FLOAT:
-        write_float(out, (uint32_t)value->bits);
+        writer_add_real(out, pb_as_float((uint32_t)value->bits), true);
         break;
     case VALUE_DOUBLE:
-        write_double(out, value->bits);
+        writer_add_real(out, pb_as_double(value->bits), false);
         break;
     case VALUE_BOOLEAN:
         writer_add(out, value->bits != 0 ? "true" : "false");
