@@ -139,12 +139,10 @@ static bool is_text(struct sf_text file) {
 
 /* Remove the first part of a name, and the dot after it. */
 static struct sf_text take_part(struct sf_text *name) {
-    const char *dot = memchr(name->data, '.', name->bytes);
-    if (dot == NULL) {
-        return pb_take(name, name->bytes);
+    const struct sf_text part = pb_take(name, sf_text_before(*name, '.').bytes);
+    if (name->bytes > 0) {
+        pb_take(name, 1);
     }
-    const struct sf_text part = pb_take(name, (size_t)(dot - name->data));
-    pb_take(name, 1);
     return part;
 }
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/formats/sparkplug.h"
 
-#define TEXT(literal) ((struct sf_text){literal, sizeof(literal) - 1})
-
 /* ---- topics ---- */
 
 static const char *const verbs[] = {"DATA/", "BIRTH/", "CMD/", "DEATH/"};
@@ -32,7 +30,7 @@ bool sparkplug_read_topic(const char *topic, struct sparkplug_topic *topic_out) 
     topic_out->is_certificate = topic[0] == '$' && strncmp(topic, SPARKPLUG_CERTIFICATES, skipped) == 0;
     const char *start = topic_out->is_certificate ? topic + skipped : topic;
     for (const char *level = start, *slash; (slash = strchr(level, '/')) != NULL; level = slash + 1) {
-        if (sf_text_equal(TEXT("spBv1.0"), (struct sf_text){level, (size_t)(slash - level)}) &&
+        if (sf_text_equal(sf_text_of("spBv1.0"), (struct sf_text){level, (size_t)(slash - level)}) &&
             read_levels(start, slash + 1, topic_out)) {
             return true;
         }
@@ -69,7 +67,7 @@ struct sparkplug_header sparkplug_read_header(struct sf_text payload, struct fau
     for (struct pb_field field; pb_next(&payload, &schema, &field, fault);) {
         last[field.number] = field;
     }
-    if (sf_text_equal(last[PAYLOAD_UUID].content, TEXT("SPBV1.0_COMPRESSED"))) {
+    if (sf_text_equal(last[PAYLOAD_UUID].content, sf_text_of("SPBV1.0_COMPRESSED"))) {
         fault_set(fault, "compressed Sparkplug is not read");
     }
     return (struct sparkplug_header){last[PAYLOAD_TIMESTAMP], last[PAYLOAD_SEQ], last[PAYLOAD_UUID],
@@ -153,7 +151,7 @@ int32_t sparkplug_read_quality(const struct sparkplug_metric *metric, struct fau
     struct sf_text values = metric->properties;
     struct pb_field key, value, integer;
     while (pb_next(&keys, &only_keys, &key, fault) && pb_next(&values, &only_values, &value, fault)) {
-        if (sf_text_equal(key.content, TEXT("Quality")) && pb_next(&value.content, &integers, &integer, fault)) {
+        if (sf_text_equal(key.content, sf_text_of("Quality")) && pb_next(&value.content, &integers, &integer, fault)) {
             return (int32_t)integer.bits;
         }
     }
