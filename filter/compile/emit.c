@@ -20,12 +20,15 @@ void *sf_emit_alloc(struct sf_emitter *emitter, size_t bytes) {
     return memory;
 }
 
-/* Copy `n` elements into an array twice as large (at first `least`). NULL: out of memory. */
-static void *grow(struct sf_emitter *emitter, const void *old, size_t n, size_t least,
+/* Copy `n` elements into an array twice as large (at first `least`). Without memory, it returns `old`. */
+static void *grow(struct sf_emitter *emitter, void *old, size_t n, size_t least,
                   size_t element_bytes, size_t *capacity_out) {
     size_t capacity = n == 0 ? least : 2 * n;
     void *grown = sf_emit_alloc(emitter, capacity * element_bytes);
-    if (grown != NULL && n > 0) {
+    if (grown == NULL) {
+        return old;
+    }
+    if (n > 0) {
         memcpy(grown, old, n * element_bytes);
     }
     *capacity_out = capacity;

@@ -166,6 +166,19 @@ static void test_oom_compile_of_times(void) {
     }
 }
 
+/* With more and more fields, that memory ends while each of the compiler's arrays grows. */
+static void test_oom_compile_of_many_fields(void) {
+    char text[1024] = "a=1";
+    for (int i = 0; i < 70; i++) {
+        open_fixture();
+        snprintf(text + strlen(text), sizeof text - strlen(text), "&a%d=1", i);
+        for (size_t n = 0; compile_with_failure(text, n); n++) {
+            REQUIRE(n < MAX_FAILURES, "%s", text);
+        }
+        close_fixture(text);
+    }
+}
+
 /* Tables must survive a failure at any time. */
 static void test_oom_compile_of_many(void) {
     enum { N = 200 };
@@ -461,6 +474,7 @@ int main(int argc, char **argv) {
         TEST(test_oom_schema_new),
         TEST(test_oom_compile),
         TEST(test_oom_compile_of_times),
+        TEST(test_oom_compile_of_many_fields),
         TEST(test_oom_compile_of_many),
         TEST(test_oom_compile_of_a_living_filter),
         TEST(test_compiling_wants_little_memory),
