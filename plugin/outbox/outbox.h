@@ -106,13 +106,13 @@ struct outboxes {
     const struct permissions *permissions; /* modules.c; NULL: there are no rules */
     struct sent_alarms sent;               /* sent_alarms.c; modules.c sets it up */
     struct denied_alarms denied;           /* sent_alarms.c and denied_alarms.c */
-    struct alarm_observer observer;        /* alarm_journal.c */
 
     /* scheduler.c */
     struct throttle_host host; /* common/throttle/, pending.c, deferred_message.c and group_merge.c count in host.all */
     struct throttle_budget client_limits;
     struct queue_size queue_limit; /* zeros: not measured yet */
     enum qos_upgrade upgrade;
+    struct alarm_observer observer;
     struct limit_warnings warnings; /* also ordering.c, confirm.c, group_merge.c and sent_alarms.c */
 
     /* pending.c. Callers of pending_hand_over reserve room in by_identity, and confirm_settle clears `last` */
