@@ -25,7 +25,7 @@ from lib.rig import Connection, Mosquitto, System, compact, message, prepare, re
 ACTIVEMQ = Path('/usr/share/activemq')
 PYTHON = '/usr/bin/python3'  # which has Debian's packages
 RATE, BURST, N_KEYS = 1000, 10, 100
-LIMITS = {'throttle_shared_1000': 1.4, 'mean_1000': 1}  # bench/README.md says what the first consists of
+LIMITS = {'throttle_shared_1000': 1.4, 'mean_1000': 1}
 
 
 class Stomp(Connection):
