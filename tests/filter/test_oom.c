@@ -166,7 +166,7 @@ static void test_oom_compile_of_times(void) {
     }
 }
 
-/* With more and more fields, that memory ends while each of the compiler's arrays grows. */
+/* Each further field moves the point at which the stack's memory ends, until every array of the compiler has met it. */
 static void test_oom_compile_of_many_fields(void) {
     char text[1024] = "a=1";
     for (int i = 0; i < 70; i++) {
