@@ -5,7 +5,7 @@ import socket
 
 import mqtt
 import pytest
-from prefix_broker import PrefixBroker, named, restricted
+from prefix_broker import PrefixBroker, flood, named, restricted
 from process import STORES
 
 PREFIXED = '?.v>=0/s/#'
@@ -14,12 +14,6 @@ ALARM_AND_CHANGES = ['?becomes&.t>0/', '?changed:.v/']
 SMALL_QUEUE = 'max_queued_messages 30\n'
 WINDOW = 20  # with more than the queue holds, the broker can drop a PINGRESP
 MARGIN, MANY_COPIES = 320, 250_000  # as in dropped_copies.c
-
-
-def flood(broker, numbers, qos):
-    """Retained messages, whose addresses the broker cannot reuse. Its loop turns after each twenty."""
-    for at in range(0, len(numbers), 20):
-        broker.retain(numbers[at : at + 20], qos)
 
 
 def prefixed(numbers):

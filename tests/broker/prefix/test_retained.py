@@ -4,7 +4,7 @@
 import mqtt
 import pytest
 from connection import RETAIN_AS_PUBLISHED
-from prefix_broker import PrefixBroker, restricted, value_of
+from prefix_broker import PrefixBroker, flood, restricted, value_of
 from process import STORES
 from work_queue import COMMANDS
 
@@ -115,7 +115,7 @@ def test_a_backlog_that_only_waits_for_pubcomp_takes_no_prefix():
 
 def test_all_that_a_full_queue_takes_reaches_its_callback():
     with PrefixBroker('max_queued_messages 1000\n') as broker:
-        broker.retain(range(1500))
+        flood(broker, range(1500), qos=1)
         messages = connect(broker, PLAIN, PREFIXED).messages()
         assert sum(routed(messages)) == len(messages) > 1000
 
@@ -198,7 +198,7 @@ def test_denied_retained_messages_are_not_awaited_for_ever(has_traffic):
 
 def test_a_crowd_with_denied_retained_messages_takes_limited_memory_and_leaves_room():
     with restricted(range(30)) as broker:
-        broker.retain(range(5000))
+        flood(broker, range(5000), qos=1)
         for n in range(MAX_COPIES // 5000 + 5):
             connect(broker, PLAIN, name=f'c{n}')
         assert broker.counter('remembered') <= MAX_COPIES
