@@ -217,3 +217,14 @@ def test_a_broken_connection_repeats_the_alarm_of_a_group_despite_skip_first():
         ('an alarm that the messages before it rule out', 3)
     ]
     assert [copy.offer.number for copy in record.subscriptions[0].copies] == [2, 3]
+
+
+def test_a_crash_takes_the_prefix_of_a_copy_that_a_replay_follows():
+    """Shrunk from `--prefixes absences --seed 191860161`. The client subscribes again before it has read message 1.
+
+    The broker then has two copies of it for one subscription. After the crash, only the second gets the prefix.
+    """
+    steps = STALL, report(30, qos=1, retain=True), ('subscribe', 'client'), KILL
+    record, breaches = judge.judge(client([jobs.EVERY_CHANGE], *steps, qos=1).prefixed(), PLUGIN)
+    assert [(each.what, each.offer.number) for each in breaches] == [('a copy has the wrong prefix', 1)]
+    assert [(copy.offer.number, copy.retain) for copy in record.subscriptions[0].copies][:2] == [(1, False), (1, True)]
