@@ -176,7 +176,7 @@ static void test_a_plugin_that_kicks_everybody_does_not_end_the_start(void) {
         "plugin_opt_kick will\n",
         "plugin_opt_subscribe news\nplugin_opt_kick will\n",
         "plugin_opt_unsubscribe " HIDDEN_TOPIC "\nplugin_opt_kick will\n",
-        "plugin_opt_fill true\nplugin_opt_kick will\nmemory_limit 1000000\n",
+        "plugin_opt_fill true\nplugin_opt_kick will\nmemory_limit 2000000\n",
     };
     broker = broker_new(PLUGIN);
     for (size_t i = 0; i < N_ROWS(options); i++) {
