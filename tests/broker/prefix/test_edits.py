@@ -1,0 +1,205 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A client edits its filter: it subscribes to the new string, and perhaps unsubscribes from the old one."""
+
+import itertools
+
+import pytest
+from prefix_broker import NO_SUBSCRIPTION, REFUSED, PrefixBroker
+from process import STORES
+
+PER_NAME = 'plugin_opt_share_groups per_name\n'
+NOTES = '$SYS/broker/subscription-filter/notes/c'
+ENDED = 'it has ended, although the UNSUBSCRIBE named another filter'
+
+# A member's string, and what it gets of the values 1, 2 and 3.
+MEMBERS = {
+    '$share/g/?.v>1/t': [('?.v>1/t', 2), ('?.v>1/t', 3)],
+    '$share/g/?.v>2/t': [('?.v>2/t', 3)],
+    '$share/g/t?.v>2': [('t', 3)],
+    '$share/g/t': [('t', 1), ('t', 2), ('t', 3)],
+}
+PREFIX_EDITS = [(old, new) for old, new in itertools.permutations(MEMBERS, 2) if '/?' in old + new]
+
+
+def arrivals(broker, client):
+    broker.send('t', 1, 2, 3)
+    return client.got()
+
+
+def reconnect(broker, client):
+    client.leave()
+    return broker.client()
+
+
+# ---- a prefix in a share group ----
+
+
+@pytest.mark.parametrize('rules', [None, []], ids=['no config_file', 'config_file'])
+def test_a_new_prefix_replaces_that_of_an_earlier_connection(rules):
+    broker = PrefixBroker('plugin_opt_max_filters_per_client 1\n', rules=rules)
+    client = broker.client()
+    for old, new in PREFIX_EDITS:
+        client.subscribe(old, 1)
+        client = reconnect(broker, client)
+        assert client.codes(new) == [1], (old, new)
+        assert client.unsubscribe(old) == NO_SUBSCRIPTION
+        assert arrivals(broker, client) == MEMBERS[new], (old, new)
+        assert client.unsubscribe(new) == 0
+        assert arrivals(broker, client) == []
+    assert 'note on' not in broker.log()
+
+
+@pytest.mark.parametrize('rules', [None, []], ids=['no config_file', 'config_file'])
+def test_a_program_that_joins_a_group_twice_keeps_its_first_subscription(rules):
+    broker = PrefixBroker(rules=rules)
+    client = broker.client()
+    for first, second in PREFIX_EDITS:
+        for _ in range(2):
+            assert client.codes(first, second) == [1, REFUSED], (first, second)
+            assert arrivals(broker, client) == MEMBERS[first]
+            client = reconnect(broker, client)
+        client.unsubscribe(first)
+    assert 'connect again and send only the new string, or set plugin_opt_share_groups per_name' in broker.log()
+
+
+@pytest.mark.parametrize('first', ['$share/g/?.v>1/t', '$share/g/t'])
+def test_new_rules_are_no_new_connection(first):
+    broker = PrefixBroker(rules=[])
+    client = reconnect(broker, broker.client('other?.v>1'))
+    client.subscribe(first, 1)
+    broker.reload([{'name': 'r', 'topic': 't', 'read': '.v > 0 OR .user = $username'}])
+    assert client.codes('$share/g/?.v>2/t') == [REFUSED]
+
+
+def test_with_per_name_a_new_prefix_replaces_that_of_the_same_connection():
+    broker = PrefixBroker(PER_NAME + 'plugin_opt_max_filters_per_client 1\n')
+    client = broker.client()
+    for old, new in PREFIX_EDITS:
+        assert client.codes(old, new) == [1, 1], (old, new)
+        assert client.unsubscribe(old) == NO_SUBSCRIPTION
+        assert arrivals(broker, client) == MEMBERS[new], (old, new)
+        assert client.unsubscribe(new) == 0
+
+
+def test_a_program_that_wanted_both_prefixes_is_told_how():
+    broker = PrefixBroker(PER_NAME)
+    broker.client('$share/g/?.v>1/t', '$share/g/?.v>2/t')
+    assert (
+        "has replaced the client's other filter for this topic filter. To have both, give each its own share name"
+        in broker.new_log()
+    )
+    client = broker.client('$share/a/?.v>1/t', '$share/b/?.v>2/t', name='both')
+    assert arrivals(broker, client) == [('?.v>1/t', 2), ('?.v>1/t', 3), ('?.v>2/t', 3)]
+
+
+@pytest.mark.parametrize('store', STORES)
+@pytest.mark.parametrize('crashes', [False, True])
+def test_a_prefix_is_replaced_after_a_restart_and_survives_the_next(store, crashes):
+    broker = PrefixBroker(store=store)
+    edits = {f'c{i}': edit for i, edit in enumerate(PREFIX_EDITS) if '$share/g/t' not in edit}
+    for name, (old, _) in edits.items():
+        broker.client(old.replace('/g/', f'/{name}/'), name=name).leave()
+    broker.restart()
+    for name, (_, new) in edits.items():
+        broker.client(new.replace('/g/', f'/{name}/'), name=name).leave()
+    broker.settle()
+    broker.restart(crashes)
+    clients = {name: broker.client(name=name) for name in edits}
+    broker.send('t', 1, 2, 3)
+    assert {name: client.got() for name, client in clients.items()} == {
+        name: MEMBERS[new] for name, (_, new) in edits.items()
+    }
+
+
+def test_queued_jobs_survive_the_edit_with_their_old_prefix():
+    broker = PrefixBroker()
+    broker.client('$share/g/?.v>1/t').leave()
+    broker.send('t', 2, 3, 4)
+    client = broker.client('$share/g/?.v>2/t', window=1)
+    broker.send('t', 2, 5)
+    assert client.got() == [('?.v>1/t', 2), ('?.v>1/t', 3), ('?.v>1/t', 4), ('?.v>2/t', 5)]
+
+
+def test_a_deferred_message_gets_the_new_prefix_of_the_same_filter():
+    broker = PrefixBroker()
+    client = broker.client('$share/g/t?every:1m')
+    assert arrivals(broker, client) == [('t', 1)]
+    client = reconnect(broker, client)
+    client.subscribe('$share/g/?every:1m/t', 1)
+    broker.wait(61)
+    assert client.got() == [('?every:1m/t', 3)]
+
+
+# ---- what stays ----
+
+
+@pytest.mark.parametrize('spelling', ['t?{}', '$share/?{}/t', '?{}/t', '$share/g/t?{}', '$share/g/?{}/t'])
+def test_a_refused_edit_leaves_the_old_filter_in_force(spelling):
+    broker = PrefixBroker()
+    client = reconnect(broker, broker.client(spelling.format('.v>2')))
+    assert client.codes(spelling.format('sql:.v >')) == [REFUSED]
+    assert [value for _, value in arrivals(broker, client)] == [3]
+
+
+def test_a_prefix_outside_a_group_stays_although_it_is_not_repeated():
+    """Node-RED does this if one of two nodes is edited after a reconnect."""
+    broker = PrefixBroker(PER_NAME)
+    client = reconnect(broker, broker.client('?.v=1/t', '?.v=2/t'))
+    client.unsubscribe('?.v=2/t')
+    client.subscribe('?.v=3/t', 1)
+    broker.wait(3600)
+    assert arrivals(broker, client) == [('?.v=1/t', 1), ('?.v=3/t', 3)]
+
+
+# ---- unsubscribing from the old string ----
+
+
+def notes_on_unsubscribing(broker, client, text):
+    broker.wait(1)
+    client.messages()
+    assert client.unsubscribe(text) == 0
+    broker.settle()
+    return [message.payload.decode() for message in client.messages()]
+
+
+@pytest.mark.parametrize('spelling', ['t?{}', '$share/?{}/t', '$share/g/t?{}', '$share/g?{}/t'])
+@pytest.mark.parametrize('new', ['.v>2', None], ids=['edited', 'dropped'])
+def test_unsubscribing_from_the_old_filter_ends_the_new_subscription_with_a_note(spelling, new):
+    broker = PrefixBroker()
+    old, bare = spelling.format('.v>1'), '$share/g/t' if '/g' in spelling else 't'
+    client = reconnect(broker, broker.client(NOTES, old))
+    client.subscribe(spelling.format(new) if new else bare, 1)
+    [note] = notes_on_unsubscribing(broker, client, old)
+    assert ENDED in note and ('.v>2' in note) == (new is not None)
+    assert ENDED in broker.log()
+    assert arrivals(broker, client) == []
+
+
+def test_unsubscribing_from_the_same_filter_or_from_none_gets_no_note():
+    broker = PrefixBroker(config={'subscriptions': [{'name': 'd', 'topic': 'default', 'filter': '.v>5'}]})
+    client = broker.client(NOTES)
+    for subscribed, named in [
+        ('t?.v>1', 't?.v>1'),
+        ('t?.v>1', 't'),
+        ('t?.v>1', '$share/?kv: .v > 1/t'),
+        ('t?.a=1&.b=2', 't?.b=2&.a=1'),
+        ('t?every:60s', 't?every:1m'),
+        ('?.v>1/t', '?.v>1/t'),
+        ('$share/g/t?.v>1', '$share/g/t'),
+        ('$share/g/t?sql:TRUE', '$share/g/t?sql:TRUE'),
+        ('$share/g/t', '$share/g/t?sql:TRUE'),
+        ('default', 'default'),
+    ]:
+        client.subscribe(subscribed, 1)
+        assert notes_on_unsubscribing(broker, client, named) == [], (subscribed, named)
+
+
+def test_no_note_blames_a_client_whose_filter_the_operator_has_switched_off():
+    broker = PrefixBroker('plugin_opt_enabled deliver\n')
+    assert notes_on_unsubscribing(broker, broker.client(NOTES, 't?.v>1'), 't?.v>1') == []
+
+
+def test_with_notes_none_the_log_is_silent():
+    broker = PrefixBroker('plugin_opt_notes none\n')
+    assert broker.client('t?.v>2').unsubscribe('t?.v>1') == 0
+    assert ENDED not in broker.new_log()
