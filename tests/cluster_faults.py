@@ -21,6 +21,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from seed import IS_LONG, SEED
 from support.brokers import reserve_port
 
 NAMES = 'abc'
@@ -398,12 +399,11 @@ async def run(folder: Path, seed: int, seconds: float) -> bool:
 
 
 def main() -> None:
-    if os.environ.get('TEST_LONG', '0') in ('', '0'):
+    if not IS_LONG:
         print('skipped: runs only with TEST_LONG=1')
         sys.exit(77)
-    seed = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31)))
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-        good = asyncio.run(run(Path(folder), seed, float(os.environ.get('TEST_SECONDS', '60'))))
+        good = asyncio.run(run(Path(folder), SEED, float(os.environ.get('TEST_SECONDS', '60'))))
     sys.exit(None if good else 'acknowledged messages were lost')
 
 

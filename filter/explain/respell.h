@@ -2,7 +2,7 @@
  *
  * Rewrites a filter that has the spelling of another language. Mending single tokens gives valid filters with other
  * meanings, so the whole text must fit one small grammar: tests of a name against values, joined by AND, OR and NOT.
- * A text with two readings is not rewritten. tests/cli/corrections.py has an example of each. */
+ * A text with two readings is not rewritten. tests/cli/test_corrections.py has an example of each. */
 #ifndef SUBFILTER_RESPELL_H
 #define SUBFILTER_RESPELL_H
 

@@ -5,13 +5,14 @@ TEST_SEED=<number> TEST_LONG=1 scripts/test cli-nested_fields
 """
 
 import json
-import os
 import random
 import subprocess
 import sys
 from collections import Counter
 from collections.abc import Callable
 from typing import Any
+
+from seed import IS_LONG, SEED
 
 Step = str | int | tuple[str, str]  # a name, an index, or [key:value]
 Path = tuple[Step, ...]
@@ -183,14 +184,12 @@ def compare(program: str, case: Case) -> str | None:
 
 
 def main() -> int:
-    is_long = os.environ.get('TEST_LONG', '0') not in ('', '0')
-    seed = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if is_long else 1))
-    choose = random.Random(seed)
+    choose = random.Random(SEED)
     kinds: list[Callable[[random.Random], Case]] = [case_of_get, case_of_except, case_of_partial]
-    print(f'# seed {seed}\n1..{len(kinds)}')
+    print(f'# seed {SEED}\n1..{len(kinds)}')
     status = 0
     for number, kind in enumerate(kinds, 1):
-        wrong = next(filter(None, (compare(sys.argv[1], kind(choose)) for _ in range(2000 if is_long else 100))), None)
+        wrong = next(filter(None, (compare(sys.argv[1], kind(choose)) for _ in range(2000 if IS_LONG else 100))), None)
         print(f'not ok {number} - {wrong}' if wrong else f'ok {number} - {kind.__name__}')
         status |= wrong is not None
     return status

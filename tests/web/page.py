@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from broker import Broker
 from cases import not_installed, skip_without, to_close
+from seed import IS_LONG
 from webdriver import PROGRAMS, Browser
 
 SOURCE = os.environ['TEST_SOURCE_DIR']
-IS_LONG = 'TEST_LONG' in os.environ
 READY = "document.querySelector('#summary:not(:empty), #shown:not(:empty), #rules tr') != null"  # the plugin has answered, so messages come too
 
 skip_without(*PROGRAMS)

@@ -197,7 +197,7 @@ static void test_the_hint_comes_from_any_message(void) {
     }
 }
 
-/* tests/cli/follow_advice.py follows this advice. */
+/* tests/cli/test_follow_advice.py follows this advice. */
 static void test_an_alarm_that_goes_on_because_a_list_is_missing(void) {
     static const struct reason_row rows[] = {
         {"becomes&[0][*]=7", "[[7]]|[]|[]", 1,

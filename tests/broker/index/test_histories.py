@@ -22,10 +22,11 @@ import mqtt
 import pytest
 from connection import Connection, open_socket, read_string, read_varint
 from fleet import Fleet
+from seed import IS_LONG
 from work_queue import seeds
 
 N_CLIENTS = int(os.environ.get('TEST_CLIENTS', 20))
-N_STEPS = 1500 if 'TEST_LONG' in os.environ else 500
+N_STEPS = 1500 if IS_LONG else 500
 ENTRIES = [['#']] * 5 + [['a/b'], ['a/+'], []]
 TOPIC_FILTERS = ['a/b'] * 6 + ['a/+', 'a/#', '#', 'a/b/#']
 DEFAULT_FILTERS = ['.d=d1', '.n>5', '.kind=x&get:.d', 'changed:.n', "sql:.d IN ('d2','d3')"]

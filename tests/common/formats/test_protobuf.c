@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * What protobuf_json.py cannot show: which topics have a type, a schema's hash, and failing allocations.
+ * What test_protobuf_json.py cannot show: which topics have a type, a schema's hash, and failing allocations.
  *
  * A set has 1 files. A file has 2 package, 4 messages and 5 enums. A message has 1 name and 2 fields. A field has 1 name,
  * 3 number, 5 kind, 6 type and 7 default. */

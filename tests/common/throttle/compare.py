@@ -5,7 +5,6 @@ TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-mode
 """
 
 import json
-import os
 import random
 import subprocess
 import sys
@@ -16,6 +15,7 @@ from typing import Any
 
 from conditions import ALWAYS, Comparison, Expression, Junction, Truth, Value, number_of, verdict
 from model import Message, Options, replay
+from seed import IS_LONG, SEED
 
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 # As they stand in the payload: devices write one number in several ways.
@@ -277,11 +277,9 @@ def without_per_note(notes: str, options: Options, messages: list[Message]) -> s
 
 def main() -> None:
     program = sys.argv[1]
-    is_long = os.environ.get('TEST_LONG', '0') not in ('', '0')
-    seed = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if is_long else 1))
-    print(f'# seed {seed}')
-    choose = random.Random(seed)
-    n = 5760 if is_long else 960
+    print(f'# seed {SEED}')
+    choose = random.Random(SEED)
+    n = 5760 if IS_LONG else 960
     for i in range(n):
         options = choose_options(choose) if i < n * 7 // 8 else choose_spike(choose)
         options = replace(options, expression=choose_expression(choose, options))

@@ -15,9 +15,8 @@ from conditions import Value
 from connection import Connection, publish_packets
 from model import Options, Spikes
 from process import Broker
+from seed import IS_LONG, SEED
 
-IS_LONG = os.environ.get('TEST_LONG', '0') not in ('', '0')
-SEED = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if IS_LONG else 1))
 # fmt: off
 OTHERS = [
     '$qos=1', '.t>21', 'get:.h', 'changed', 'changed:.t&by:2', 'every:9s', 'every:9s&partial',

@@ -9,11 +9,12 @@ TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-valu
 """
 
 import json
-import os
 import random
 import subprocess
 import sys
 from collections.abc import Iterator
+
+from seed import IS_LONG, SEED
 
 Step = str | int
 Field = list[Step]
@@ -151,16 +152,14 @@ def compare(program: str, choose: random.Random, n: int) -> str | None:
 
 
 def main() -> None:
-    is_long = os.environ.get('TEST_LONG', '0') not in ('', '0')
-    seed = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if is_long else 1))
-    choose = random.Random(seed)
+    choose = random.Random(SEED)
     if sys.argv[1] == '--list':
         for payload in (choose_payload(choose) for _ in range(int(sys.argv[2]))):
             values = deliver(payload, [['a']]), deliver(payload, [['a'], ['b', 0], ['c']])
             print(payload, *('-' if value is None else value.encode().hex() for value in values), sep='\n')
         return
-    n = 100_000 if is_long else 5_000
-    print(f'# seed {seed}\n1..1')
+    n = 100_000 if IS_LONG else 5_000
+    print(f'# seed {SEED}\n1..1')
     for _ in range(n // 500):
         if wrong := compare(sys.argv[1], choose, 500):
             print(f'not ok 1 - {wrong}')

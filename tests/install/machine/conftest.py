@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The disks are built once for each file. Each case gets a new machine, which has Debian's broker, but not the plugin."""
 
-import os
 import platform
 import subprocess
 import tempfile
@@ -10,11 +9,12 @@ from pathlib import Path
 import pytest
 from builds import last_release
 from machine import Machine
+from seed import IS_LONG
 
 
 @pytest.fixture(scope='session')
 def built():
-    if not os.environ.get('TEST_LONG'):
+    if not IS_LONG:
         pytest.skip('only in long runs')
     if platform.machine() != 'x86_64' or subprocess.run(['unshare', '--mount', 'true']).returncode != 0:
         pytest.skip('it needs amd64, root, and namespaces')

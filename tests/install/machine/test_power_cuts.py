@@ -5,13 +5,12 @@ The seed chooses the steps and the times of the cuts. It cannot repeat the timin
 """
 
 import json
-import os
 import random
 
 import manual
+from seed import SEED
 from steps import install
 
-SEED = int(os.environ.get('TEST_SEED') or random.randrange(10**6))
 CUTS = 10
 DEVICES = 'tests/install/machine/guest/devices'
 STATE_FILE_S, SESSION_S = (float(row.split('|')[2]) for row in manual.example('power-failures').splitlines()[2:])

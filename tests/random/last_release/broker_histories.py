@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Histories for real brokers: random ones under each setting that the manual recommends, and subscriptions beyond each limit."""
 
-import os
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import product
@@ -15,6 +14,7 @@ from difference import Difference
 from history import Devices
 from on_brokers import History, Setting, Step
 from process import STORES
+from seed import IS_LONG
 
 USUAL = 'plugin_opt_mqtt3 filter\nplugin_opt_retained filter\n'  # as in mosquitto.conf.example
 PLAIN = Setting('persistence', USUAL)
@@ -305,7 +305,7 @@ def limits(old: Build, new: Build, _: Random) -> Iterator[Difference]:
     ):
         steps: list[Step] = [('subscribe', client, texts) for client, texts in clients.items()]
         yield from History(setting, steps + messages, name).differences(old, new)
-    if 'TEST_LONG' in os.environ:  # it takes a minute
+    if IS_LONG:  # it takes a minute
         yield from History(EMPTY_FILE, [*take_all_arrangements(), *messages], 'arrangements of all users').differences(
             old, new
         )

@@ -27,6 +27,7 @@ import through_grep  # noqa: E402
 from builds import Build  # noqa: E402
 from difference import REFUSED, Difference, Intended, Key  # noqa: E402
 from intended import INTENDED  # noqa: E402
+from seed import SEED  # noqa: E402
 
 PARTS = {
     part.__name__: part
@@ -93,11 +94,7 @@ def parse_arguments() -> argparse.Namespace:
         '--old', metavar='COMMIT', help='instead of the last release. Then no difference counts as intended'
     )
     parser.add_argument('--new', metavar='COMMIT', help='instead of this build')
-    parser.add_argument(
-        '--seed',
-        type=int,
-        default=os.environ.get('TEST_SEED', random.randrange(10**9) if 'TEST_LONG' in os.environ else 1),
-    )
+    parser.add_argument('--seed', type=int, default=SEED)
     arguments = parser.parse_args()
     if not set(arguments.parts) <= set(PARTS):
         parser.error('the parts are ' + ', '.join(PARTS))

@@ -18,6 +18,7 @@ from typing import Iterator, NamedTuple
 
 from devices import BURST, FILTERS, N_PHASES, PHASE, WAIT, Life, random_life
 from playback import Alarm, Interruption, Playback
+from seed import IS_LONG, SEED
 
 LIVES_PER_FILTER = 16
 N_SLOTS = N_PHASES * PHASE + 2 * WAIT
@@ -183,12 +184,9 @@ def judge(plugin: str, seed: int) -> Iterator[tuple[str, list[str]]]:
 
 
 def main() -> int:
-    is_long = 'TEST_LONG' in os.environ
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument(
-        '--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1)
-    )
-    parser.add_argument('--rounds', type=int, default=100 if is_long else 2, help='how many seeds')
+    parser.add_argument('--seed', type=int, default=SEED)
+    parser.add_argument('--rounds', type=int, default=100 if IS_LONG else 2, help='how many seeds')
     parser.add_argument('--plugin', default=os.environ['TEST_PLUGIN'], help='another module')
     arguments = parser.parse_args()
     n_runs = n_failed = 0

@@ -10,7 +10,6 @@ scripts/test promises '--messages 1000000 --burst 600'
 
 import argparse
 import os
-import random
 import sys
 from collections import Counter
 from itertools import count, groupby
@@ -25,6 +24,7 @@ from marks import count_needed_marks
 from process import STORES
 from promises import check, compare
 from record import NEVER, Excuses, Record
+from seed import IS_LONG, SEED
 from stream import Breach
 from world import World
 
@@ -182,13 +182,10 @@ def keeps_caps(of_histories: list[Counter[str]], seeds: set[int], has_prefixes: 
 
 
 def parse_arguments() -> argparse.Namespace:
-    is_long = 'TEST_LONG' in os.environ
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('names', nargs='*', help='only these kinds of history')
-    parser.add_argument(
-        '--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1)
-    )
-    parser.add_argument('--rounds', type=int, default=50 if is_long else ROUNDS, help='how many seeds')
+    parser.add_argument('--seed', type=int, default=SEED)
+    parser.add_argument('--rounds', type=int, default=50 if IS_LONG else ROUNDS, help='how many seeds')
     parser.add_argument('--messages', type=int, help='go on until so many have been published')
     parser.add_argument('--burst', type=int, default=60, help='the most messages at one time')
     parser.add_argument('--prefixes', action='store_true', help='write all filters as ?filter/topic')
@@ -211,7 +208,7 @@ def parse_arguments() -> argparse.Namespace:
     if not set(arguments.names) <= set(known):
         parser.error('the kinds of history are ' + ', '.join(known))
     arguments.is_whole = not arguments.names
-    if arguments.prefixes and not is_long:
+    if arguments.prefixes and not IS_LONG:
         arguments.names = arguments.names or SHORT_WITH_PREFIXES
     return arguments
 

@@ -14,6 +14,7 @@ from decimal import Decimal
 import pytest
 from cases import skip_without
 from proto_wire import SCHEMA, compiled, f, nested
+from seed import IS_LONG, SEED
 
 skip_without('protoc')
 descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2 = (
@@ -22,9 +23,6 @@ descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2 = (
 )
 Field = pytest.importorskip('google.protobuf.descriptor').FieldDescriptor
 DecodeError = pytest.importorskip('google.protobuf.message').DecodeError
-
-IS_LONG = bool(os.environ.get('TEST_LONG'))
-SEED = int(os.environ.get('TEST_SEED', random.getrandbits(32) if IS_LONG else 1))
 
 
 def run(path, message, payloads=()):

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Protobuf in a broker: filters, rules, delivery options, reloads and bridges. formats/protobuf_json.py has the values."""
+"""Protobuf in a broker: filters, rules, delivery options, reloads and bridges. formats/test_protobuf_json.py has the values."""
 
 import json
-import os
 import random
 import struct
 
@@ -13,11 +12,11 @@ from cases import skip_without, to_close
 from connection import RETAIN_AS_PUBLISHED
 from plugin_broker import ALLOW_ALL, CONTROL, PluginBroker
 from proto_wire import SCHEMA, compiled, f, nested
+from seed import SEED
 from stopped_clocks import MONOTONIC, WALL_AHEAD
 
 skip_without('protoc')
 
-SEED = int(os.environ.get('TEST_SEED', 1))
 ENTRY = {'topic': 't/#', 'format': 'protobuf', 'schema': 'x.desc', 'message': 't.M'}
 SPARKPLUG = {'topic': 'spBv1.0/#', 'format': 'sparkplug'}
 RENAMED = SCHEMA.replace('count', 'total')

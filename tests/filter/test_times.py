@@ -13,8 +13,9 @@ from ctypes import byref, c_int64, c_size_t, c_void_p
 from datetime import datetime, timedelta, timezone
 from fractions import Fraction
 
-SEED = int(os.environ.get('TEST_SEED', 1))
-ROUNDS = 100_000 if os.environ.get('TEST_LONG') else 4000
+from seed import IS_LONG, SEED
+
+ROUNDS = 100_000 if IS_LONG else 4000
 FALSE, TRUE, UNKNOWN, REFUSED = range(4)
 ISO = re.compile(
     r'(?P<local>\d{4}-\d\d-\d\d(?P<clock>[T ]\d\d:\d\d(:\d\d(\.\d+)?)?)?)'

@@ -14,8 +14,9 @@ import subprocess
 from random import Random
 from typing import Any, NamedTuple
 
+from seed import SEED
+
 TOOL = os.environ['TEST_CLI']
-SEED = int(os.environ.get('TEST_SEED', 1))
 N_HISTORIES = 60
 N_FILTERS = 6  # for each mistake
 

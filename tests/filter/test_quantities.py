@@ -2,7 +2,7 @@
 """NUMBER and NUMBER_COMMA in the shared library."""
 
 import pytest
-from times import REFUSED, TRUE, UNKNOWN, verdict
+from test_times import REFUSED, TRUE, UNKNOWN, verdict
 
 READABLE = [
     (21.5, 21.5),

@@ -7,8 +7,8 @@ The results in tests/data/columns.jsonl are model-labelled.
 import json
 import subprocess
 
-from grep_csv import HEADER, TOOL, check, grep
-from grep_tables import DATA, answer, live, outlast_held_lines, send
+from test_grep_csv import HEADER, TOOL, check, grep
+from test_grep_tables import DATA, answer, live, outlast_held_lines, send
 
 SKIPPED = 'the lines above the header in line 2 are skipped'
 

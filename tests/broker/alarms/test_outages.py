@@ -10,8 +10,8 @@ import select
 import pytest
 from connection import Connection, publish_packets
 from plugin_broker import ALLOW_ALL, PluginBroker
+from seed import SEED
 
-SEED = int(os.environ.get('TEST_SEED', 1))
 LEAK, DRY = '{"leak":true}', '{"leak":false}'
 SILENT, BECOMES, WAIT = 't/%23?silent:2s', 't/%23?becomes&.leak=true', 't/%23?becomes:2s&.leak=true'
 ALARMS = [SILENT, BECOMES, WAIT]

@@ -5,7 +5,7 @@ import json
 import re
 
 import pytest
-from times import FRESH, HOT, NOTES, Site, received
+from test_times import FRESH, HOT, NOTES, Site, received
 
 LOCAL = '2026-01-01T08:00:00'
 NO_ZONE = '.t has no time zone'

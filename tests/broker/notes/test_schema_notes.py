@@ -17,11 +17,11 @@ from notes_site import tool
 from plugin_broker import CONTROL, PluginBroker
 from process import STORES
 from proto_wire import compiled
+from seed import IS_LONG, SEED
 
 skip_without('protoc')
 
-SEED = int(os.environ.get('TEST_SEED', '1'))
-N_RANDOM = 2000 if os.environ.get('TEST_LONG') else 60
+N_RANDOM = 2000 if IS_LONG else 60
 SYS = '$SYS/broker/subscription-filter/'
 SCHEMA = '''
 syntax = "proto3";

@@ -17,9 +17,8 @@ import pytest
 import mqtt
 from connection import NO_LOCAL, RETAIN_AS_PUBLISHED, Connection, publish_packets
 from process import Broker
+from seed import IS_LONG, SEED
 
-IS_LONG = 'TEST_LONG' in os.environ
-SEED = int(os.environ.get('TEST_SEED', random.randrange(10**9) if IS_LONG else 1))
 N_HISTORIES, N_STEPS, WINDOW = 200 if IS_LONG else 8, 80, 3
 SEEDS = range(SEED, SEED + N_HISTORIES)
 GUESSED = '$SYS/broker/subscription-filter/messages/guessed'

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from grep_csv import HEADER, TOOL, check, grep
+from test_grep_csv import HEADER, TOOL, check, grep
 
 DATA = Path(__file__).resolve().parent.parent / 'data'
 MISFIT = 'the header in line 1 does not fit'
