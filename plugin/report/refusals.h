@@ -24,8 +24,11 @@ enum {
 
 struct refusal {
     time_t at_s;
+    uint64_t count;        /* this refusal, and the earlier equal ones that have left the list */
+    struct refusal *equal; /* the next one in the list with the same subscription and reason; NULL: none */
     struct sf_error error; /* code SF_OK: the expression is valid, and only `error.text` is set */
     char *client;          /* in `text`, NUL-terminated; a long one is cut */
+    char *username;        /* the same; empty if the client has none */
     char *subscription;    /* the same */
     char text[];
 };
@@ -41,8 +44,8 @@ struct refusals_client {
 struct refusals {
     bool publish;                        /* to $SYS */
     uint64_t count;                      /* since the start, or the last resetStats */
-    struct refusal *kept[REFUSALS_KEPT]; /* a ring; NULL: not used yet */
-    uint32_t next;                       /* in the ring: the oldest one */
+    struct refusal *kept[REFUSALS_KEPT]; /* the oldest first. In a full list, repeated ones make room first */
+    uint32_t n_kept;
     struct refusals_client clients[REFUSALS_CLIENTS];
     time_t swept_at_s; /* when their windows were last checked */
     struct {
@@ -56,8 +59,9 @@ struct refusals {
 void refusals_deinit(struct refusals *refusals);
 
 /* Record that the subscription of a client was refused. All arguments are borrowed; `subscription` is NUL-terminated,
- * as the client sent it. At most five refusals of a client in ten seconds go to the log and to $SYS. */
-void refusals_add(struct refusals *refusals, const char *client_id, const char *subscription,
+ * as the client sent it, and `username` may be NULL. At most five refusals of a client in ten seconds go to the log
+ * and to $SYS. */
+void refusals_add(struct refusals *refusals, const char *client_id, const char *username, const char *subscription,
                   const struct sf_error *error);
 
 /* Whether a client has had those five. A correction, which costs far more than a refusal, is then left out. */

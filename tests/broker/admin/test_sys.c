@@ -521,6 +521,28 @@ static void test_operators_see_the_last_100(void) {
     }
 }
 
+static void test_a_repeated_refusal_pushes_no_other_out(void) {
+    struct broker *broker = START(SELDOM);
+    struct client *admin = admin_open(broker, "admin");
+    struct client *client = client_open(broker, "c");
+    client_subscribe(client, "rare?x", 1);
+    for (int i = 0; i < 300; i++) {
+        client_subscribe(client, i % 3 == 0 ? "a?x" : "b?x", 1);
+    }
+    long n_rare = 0, n_a = 0, n_b = 0;
+    const json_t *refused =
+        json_object_get(admin_data(admin, "{'command':'listRefused'}"), "refused");
+    for (size_t i = 0; i < json_array_size(refused); i++) {
+        const json_t *refusal = json_array_get(refused, i);
+        const char *subscription = text_in(refusal, "subscription");
+        n_rare += strcmp(subscription, "rare?x") == 0 ? number_in(refusal, "count") : 0;
+        n_a += strcmp(subscription, "a?x") == 0 ? number_in(refusal, "count") : 0;
+        n_b += strcmp(subscription, "b?x") == 0 ? number_in(refusal, "count") : 0;
+    }
+    CHECK(json_array_size(refused) == 100, "%zu", json_array_size(refused));
+    CHECK(n_rare == 1 && n_a == 100 && n_b == 200, "%ld, %ld and %ld", n_rare, n_a, n_b);
+}
+
 static void test_client_identifiers_in_the_topic(void) {
     static const struct {
         const char *id, *level;
@@ -579,6 +601,7 @@ int main(int argc, char **argv) {
         TEST(test_a_client_learns_why_through_a_filter),
         TEST(test_nobody_else_sees_refusals),
         TEST(test_operators_see_the_last_100),
+        TEST(test_a_repeated_refusal_pushes_no_other_out),
         TEST(test_client_identifiers_in_the_topic),
         TEST(test_long_subscriptions_are_cut),
     };
