@@ -17,6 +17,7 @@
  *     answer    more             true if further results come with the next command
  *               hint             the field that was probably meant, while no message has matched
  *     result    state            a message that "waits" is reported again once it is "delivered" or "held back"
+ *               unknown          true if it is held back as unreadable, and would count in messages/unknown
  *               deliveryReason   why delivery options deliver it. This names only values that the replay was sent
  *               note             once in a replay: an alarm goes on only because the message lacks a list
  *

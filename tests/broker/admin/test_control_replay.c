@@ -61,6 +61,28 @@ static const json_t *replay_payloads(struct client *client, const char *expressi
     return admin_data(client, text);
 }
 
+static void test_unreadable_messages_are_marked(void) {
+    static const struct {
+        const char *expression, *payloads, *marks;
+    } rows[] = {
+        {"[1]>5", "[0,6]|[0,1]|[0]|[0,6|[0,null]", "--???"},
+        {"sql:([1] > 5) IS NOT FALSE", "[0]|[0,1]", "--"},
+        {"becomes&[1]>5", "[0,6]|[0,7]|[0]", "--?"},
+        {"get:[1]&[0]>5", "[6,1]|[6]|[1]", "-?-"},
+    };
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const json_t *data = replay_payloads(admin, rows[i].expression, rows[i].payloads);
+        const json_t *results = json_object_get(data, "results");
+        char marks[8] = "";
+        for (size_t n = 0; n < json_array_size(results) && n < sizeof marks - 1; n++) {
+            marks[n] =
+                json_is_true(json_object_get(json_array_get(results, n), "unknown")) ? '?' : '-';
+        }
+        CHECK(strcmp(marks, rows[i].marks) == 0, "%s: %s", rows[i].expression, marks);
+    }
+}
+
 struct reason_row {
     const char *expression, *payloads;
     long index;
@@ -282,6 +304,7 @@ static void test_replays_are_separate_and_limited(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_state_lasts_between_commands),
+        TEST(test_unreadable_messages_are_marked),
         TEST(test_options_say_why_they_hold_back),
         TEST(test_options_say_why_they_deliver),
         TEST(test_reasons_name_only_the_messages_of_the_replay),
