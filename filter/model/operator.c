@@ -55,6 +55,28 @@ const char *sf_relation_name(enum sf_relation relation) {
     return "?";
 }
 
+const struct sf_operator *sf_node_simplest_operator(const struct sf_node *node,
+                                                    struct sf_text *operand_out) {
+    static const char *const words[2][2] = {{NULL, "STARTSWITH"}, {"ENDSWITH", "CONTAINS"}};
+    struct sf_text text = node->operand;
+    *operand_out = text;
+    if (node->type != SF_NODE_LIKE) {
+        return node->op;
+    }
+    bool open_start = text.bytes > 0 && text.data[0] == SF_LIKE_RUN;
+    if (open_start) {
+        text = sf_text_from(text, 1);
+    }
+    bool open_end = text.bytes > 0 ? text.data[text.bytes - 1] == SF_LIKE_RUN : open_start;
+    text.bytes -= open_end && text.bytes > 0 ? 1 : 0;
+    if (sf_text_has(text, SF_LIKE_ONE) || sf_text_has(text, SF_LIKE_RUN)) {
+        return node->op;
+    }
+    const char *word = words[open_start && text.bytes > 0][open_end];
+    *operand_out = text;
+    return word == NULL ? NULL : sf_operator_find(sf_text_of(word));
+}
+
 enum sf_level sf_node_level(const struct sf_node *node) {
     return node->op == NULL || node->type == SF_NODE_SIGN ? SF_LEVEL_OPERAND : node->op->level;
 }

@@ -47,6 +47,11 @@ const struct sf_operator *sf_operator_find(struct sf_text word);
 /* The word for a relation: "=", "<>", "<", "<=", ">" or ">=". */
 const char *sf_relation_name(enum sf_relation relation);
 
+/* The operator that runs a LIKE or TEXT node, and its right operand: LIKE 'abc%' is STARTSWITH 'abc'. NULL: it is an
+ * equality. */
+const struct sf_operator *sf_node_simplest_operator(const struct sf_node *node,
+                                                    struct sf_text *operand_out);
+
 enum sf_level sf_node_level(const struct sf_node *node);
 
 #endif

@@ -212,8 +212,14 @@ static void test_limit_of_searches(void) {
         const char *unit;
         size_t n_searches;
     } rows[] = {
-        {"a LIKE 'x'", 1},
+        {"a LIKE '%x%'", 1},
+        {"a LIKE 'x%y'", 1},
+        {"a LIKE 'x_%'", 1},
         {"a NOT LIKE '%x_%'", 1},
+        {"LOWER(a) LIKE 'x%'", 1},
+        {".a[*] LIKE '%x'", 1},
+        {"a LIKE 'x%' OR a NOT LIKE '%%x' OR a LIKE 'x' OR a LIKE '%' OR a LIKE ''", 0},
+        {"a LIKE '!%x!_%' ESCAPE '!'", 0},
         {"a CONTAINS 'x'", 1},
         {"a = b", 1},
         {"a <> b", 1},
@@ -231,7 +237,7 @@ static void test_limit_of_searches(void) {
     static struct builder expr = {NULL, 0, 0};
     test_defer(builder_free, &expr);
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        build(&expr, "sql:", "a LIKE 'x' OR ", SF_MAX_SEARCHES - rows[i].n_searches, rows[i].unit);
+        build(&expr, "sql:", "a LIKE '_' OR ", SF_MAX_SEARCHES - rows[i].n_searches, rows[i].unit);
         check_accepted(NULL, &expr, rows[i].unit);
         build(&expr, "sql:", "a CONTAINS 'x' OR ", SF_MAX_SEARCHES - rows[i].n_searches + 1,
               rows[i].unit);
@@ -249,7 +255,7 @@ static void test_filters_tell_what_they_cost(void) {
         {"a=1&b>2", 2, 0},
         {"tag:a||b||c", 3, 0},
         {"sql:TRUE", 0, 0},
-        {"sql:a LIKE 'x' AND b = c OR NOT d", 5, 2},
+        {"sql:a LIKE '%x%' AND b = c OR NOT d", 5, 2},
     };
     struct sf_schema *schema = sf_schema_new();
     for (size_t i = 0; i < N_ROWS(rows); i++) {
