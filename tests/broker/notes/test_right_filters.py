@@ -176,6 +176,14 @@ CLOSE_CALLS = [
     ('changed&except:.temp,.v', [{'v': {'temp': 1}, 'on': 1}]),
     ("sql:$payload CONTAINS 'home'", ['"away"', '"home"']),
     ('sql:.x > 2048/8/4', [{'x': 65}]),
+    ('sql:.room IN (101, 102)', [{'room': 103}, {'room': '101B'}, {'room': '101,102'}, {'room': 101}]),
+    ('sql:.room = 101 AND .t > 20', [{'room': 101, 't': 5}, {'room': '101 B', 't': 25}, {'room': 101, 't': 25}]),
+    ('sql:.room <> 101', [{'room': 101}, {'room': '101B'}, {'room': 102}]),
+    ('sql:.rooms[*] NOT IN (101)', [{'rooms': [101]}, {'rooms': ['101B']}, {'rooms': [102]}]),
+    ('changed:.brightness,.hs&by:5', [{'brightness': 80, 'hs': '30,50'}, {'brightness': None, 'hs': '30,60'}]),
+    ('changed:.brightness,.hs&by:5', [{'brightness': 80, 'hs': [30, 50]}, {'hs': [30, 60]}]),
+    ('sql:(.paid) IS UNKNOWN AND ($retain AND $payload_bytes = 0) IS NOT TRUE', [{'paid': True}, {'payed': True}]),
+    ('sql:.paid IS NOT UNKNOWN', [{'paid': 'soon'}, {'paid': False}]),
 ]
 
 

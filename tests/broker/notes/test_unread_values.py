@@ -195,7 +195,7 @@ def test_the_advised_function_reads_the_number(before):
         ('.list[k:a].v>5', '7 A', 'sql:{} > 5'),
         ('sql:5 < .v * 2', '7 A', 'sql:5 < {} * 2'),
         ('sql:.v > .limit', '7 A', 'sql:{} > .limit'),
-        ('sql:.v IN (7, 8)', '7 A', 'sql:{} IN (7, 8)'),
+        ('sql:.v * 2 = 14', '7 A', 'sql:{} * 2 = 14'),
         ('becomes&partial&.v<0', '-43dBm', 'becomes&partial&sql:{} < 0'),
     ]
     for n, (mistake, value, mended) in enumerate(cases):
