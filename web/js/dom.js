@@ -196,5 +196,20 @@ const someOf = (names, n = 4) =>
 const howMany = (shown, total, noun) =>
     shown < total ? `The first ${shown} of ${count(total)}` : counted(total, noun);
 
+const MAX_SHORT_LEVEL = 32; /* so many characters fit into a line on a phone */
+const MAX_BREAKS = 20;
+
+/**
+ * A topic whose lines break after a slash. Only a long level breaks within itself.
+ * @param {string} topic
+ * @returns {Child[]}
+ */
+function breakable(topic) {
+    const levels = topic.split(/(?<=\/)/, MAX_BREAKS);
+    const rest = topic.slice(levels.join('').length);
+    const spans = levels.map((level) => make(level.length <= MAX_SHORT_LEVEL ? 'span.level' : 'span', level));
+    return [...spans.flatMap((span) => [span, make('wbr')]), rest];
+}
+
 /** @param {number} share from 0 to 1 */
 const shareBar = (share) => make('span.share', make('i', {style: `width: ${100 * share}%`}));

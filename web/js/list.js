@@ -50,7 +50,7 @@ function whyEmpty() {
     if (replay?.isCounting) return ['Loading …'];
     if (feed.latest.size == 0) return ['No message has arrived yet.', 'Wait for your devices, or publish an example.'];
     if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic or payload contains this.'];
-    return ['No message would be delivered.'];
+    return [input('unreadable-only').checked ? 'No message is unreadable.' : 'No message would be delivered.'];
 }
 
 /** The messages that have each word of the search in their topic or payload. @param {Message[]} messages */
@@ -64,9 +64,17 @@ function matchingSearch(messages) {
         : messages;
 }
 
+/** The messages that "Delivered only" or "Unreadable only" selects, the oldest first. Undefined: neither is checked. */
+function selection() {
+    if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])];
+    if (input('unreadable-only').checked) return [...(replay?.unreadable.values() ?? [])];
+    return undefined;
+}
+
 /** The messages that the list can show, the oldest first. */
 function candidates() {
-    if (input('delivered-only').checked) return matchingSearch([...(replay?.delivered.values() ?? [])]);
+    const selected = selection();
+    if (selected) return matchingSearch(selected);
     /* Leave out messages that the plugin has not judged yet. On a busy broker they would fill the list. */
     const nAnswered = Math.max(0, (replay ?? feed).end - feed.first);
     const older = [...feed.latest.values()].filter(({number = 0}) => number < feed.first);
@@ -75,7 +83,7 @@ function candidates() {
 
 function listRows() {
     const rows = listed.slice(0, nRows).map((message) => messageRow(message, message.topic, 0));
-    return listed.length > nRows ? [...rows, actionRow(() => (nRows *= 2), {}, 'Show more', '', 0)] : rows;
+    return listed.length > nRows ? [...rows, actionRow(() => (nRows *= 2), {}, 'Show more', [], 0)] : rows;
 }
 
 /** The previous message of a topic stays until the plugin has answered for the new one. @param {Message} message */
@@ -102,36 +110,36 @@ function firstByName(children, n) {
 
 /** The message that the tree shows for a topic. @param {string} topic */
 function lastOf(topic) {
-    if (input('delivered-only').checked)
-        return [...(replay?.delivered.values() ?? [])].filter((message) => message.topic == topic).at(-1);
+    const selected = selection();
+    if (selected) return selected.filter((message) => message.topic == topic).at(-1);
     const message = feed.latest.get(topic);
     return message && lastAnswered(message);
 }
 
 function treeRows() {
-    if (input('delivered-only').checked)
-        return branchOf(
-            [
-                ...new Map(
-                    candidates()
-                        .filter((message) => !feed.isGone(message))
-                        .map((message) => [message.topic, message]),
-                ).values(),
-            ],
-            '',
-            0,
-        );
-    return branchOf(matchingSearch([...feed.latest.values()]).map(lastAnswered), '', 0);
+    const selected = selection();
+    if (!selected) return branchOf(matchingSearch([...feed.latest.values()]).map(lastAnswered), '', 0);
+    const present = matchingSearch(selected).filter((message) => !feed.isGone(message));
+    return branchOf([...new Map(present.map((message) => [message.topic, message])).values()], '', 0);
 }
 
 /** Whether the user has not asked for particular topics. Discovery then stays out of the way. */
 const isBrowsing = () => feed.topic == '#' && input('topic-search').value.trim() == '';
 
-/** "3 of 12 topics would arrive". @param {Message[]} messages the last one of each topic */
+/**
+ * "3 of 12 topics would arrive", and how many are unreadable. A topic whose last message is unreadable does not count as
+ * arriving, although earlier ones did.
+ * @param {Message[]} messages the last one of each topic
+ * @returns {Element[]}
+ */
 function arrivalsAmong(messages) {
     const topics = counted(messages.length, 'topic');
-    if (!replay || input('filter').value.trim() == '') return topics;
-    return `${count(messages.filter((message) => replay?.hasArrived(message)).length)} of ${topics} would arrive`;
+    if (!replay || input('filter').value.trim() == '') return [make('span', topics)];
+    const readable = messages.filter((message) => !replay?.isUnreadable(message));
+    const nArriving = readable.filter((message) => replay?.hasArrived(message)).length;
+    const arrivals = make('span', `${count(nArriving)} of ${topics} would arrive`);
+    const nUnreadable = messages.length - readable.length;
+    return nUnreadable ? [make('span.flag', `${count(nUnreadable)} unreadable`), arrivals] : [arrivals];
 }
 
 /**
@@ -176,7 +184,7 @@ function branchOf(messages, prefix, depth) {
             return isOpen ? [row, ...branchOf(below, path, depth + 1)] : [row];
         });
     if (children.size > limit)
-        rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
+        rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', [], depth));
     return rows;
 }
 
@@ -214,11 +222,11 @@ function rowOf(depth, button, indented = depth) {
  * @param {() => void} action
  * @param {Attributes} attributes
  * @param {string} name
- * @param {string} detail
+ * @param {Element[]} details
  * @param {number} depth
  */
-function actionRow(action, attributes, name, detail, depth) {
-    const cells = [nameIn(name, depth), make('span.code.soft.content', make('span', detail))];
+function actionRow(action, attributes, name, details, depth) {
+    const cells = [nameIn(name, depth), make('span.code.soft.content', ...details)];
     const button = make('button.branch', {type: 'button', ...attributes}, ...cells);
     return rowOf(
         depth,
@@ -246,7 +254,8 @@ function messageRow(message, name, depth) {
         nameIn(name, indented),
         make('span.code.content', ...content),
     );
-    if (isTree && fate?.ofTopic && input('filter').value.trim()) button.append(tallyOf(fate.ofTopic));
+    if (fate?.unknown) button.classList.add('unknown');
+    if (isTree && fate?.ofTopic && input('filter').value.trim()) button.append(...talliesOf(fate.ofTopic));
     return rowOf(
         depth,
         clickable(() => inspect(message, 'clicked'), button),
@@ -268,22 +277,26 @@ function contentOf(message, fate) {
 }
 
 /**
- * The last message of a topic does not tell whether an earlier one was an alarm.
- * @param {{all: number, arrived: number}} counts
+ * The last message of a topic does not tell whether an earlier one was an alarm, or unreadable.
+ * @param {NonNullable<Fate['ofTopic']>} counts
  */
-const tallyOf = ({all, arrived}) =>
-    make(
+function talliesOf({all, arrived, unreadable}) {
+    const tally = make(
         arrived ? 'span.tally.yes' : 'span.tally.soft',
         `${count(arrived)} of ${count(all)}`,
         make('span.only-heard', ' delivered'),
     );
+    return unreadable ? [make('span.flag', `${count(unreadable)} unreadable`), tally] : [tally];
+}
 
 $('messages').onkeydown = (event) => {
     const row = moveFocus(event);
     if (row?.ariaSelected == 'false') row.click();
 };
 
-$('list-options').oninput = () => {
+$('list-options').oninput = ({target}) => {
+    if (target == $('delivered-only')) input('unreadable-only').checked = false;
+    if (target == $('unreadable-only')) input('delivered-only').checked = false;
     $('messages').scrollTop = 0;
     resetList();
     refreshSoon();

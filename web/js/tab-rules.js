@@ -24,7 +24,7 @@ const ruleRow = ({name, topic, read, write, judged, deniedReads, deniedWrites, n
             judged ? '' : make('p.soft', 'It has judged no message yet.'),
             ...notes.map((note) => make('p.no', note)),
         ),
-        make('td.code', topic),
+        make('td.code', ...breakable(topic)),
         ...conditionCells('read if', read, deniedReads),
         ...conditionCells('publish if', write, deniedWrites),
     );

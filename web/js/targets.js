@@ -121,7 +121,8 @@ function snippetRow(name, text, help = [], warning = '') {
         text == copied ? 'Copied' : 'Copy',
         make('span.only-heard', ` ${name}`),
     );
-    const value = make('dd', make('p.caution', warning), make('p.label', ...help), make('pre', new Text(text)), button);
+    const pieces = text.split(/(?<=\/)/).flatMap((piece) => [new Text(piece), make('wbr')]); /* break at a slash */
+    const value = make('dd', make('p.caution', warning), make('p.label', ...help), make('pre', ...pieces), button);
     return make('div', {'data-name': name}, make('dt', name), value);
 }
 

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An operator who has only the console sees where messages are lost."""
+
+import signal
+
+import pytest
+from broker import ANONYMOUS, WEBSOCKETS, Client
+from connection import Connection
+from page import await_counts, browser, check_accessibility, open_page, says, start, texts, try_filter
+
+pytestmark = pytest.mark.usefixtures('console')
+
+SMALL_QUEUES = ANONYMOUS + WEBSOCKETS + 'sys_interval 1\nmax_queued_messages 50\n'
+SIGNS = '#messages .sign [aria-hidden]'
+
+# The lines into which the browser has broken the text of an element.
+LINES = '''const lines = new Map(), range = new Range();
+    const walker = document.createTreeWalker(document.querySelector(arguments[0]), NodeFilter.SHOW_TEXT);
+    for (let node; (node = walker.nextNode());)
+        for (let i = 0; i < node.length; i++) {
+            range.setStart(node, i);
+            range.setEnd(node, i + 1);
+            const top = Math.round(range.getBoundingClientRect().top);
+            lines.set(top, (lines.get(top) ?? '') + node.data[i]);
+        }
+    return [...lines.values()]'''
+
+
+def test_one_renamed_sensor_among_18_stands_out():
+    broker = start()
+    open_page(broker.address + '#topic=plant/%2B&filter=.temp>25', as_tree=True)
+    await_counts()
+    sensors = Client(broker)
+    sensors.publish([(f'plant/dev{i}', '{"temp":30}') for i in range(18)])
+    says('#messages .branch', '18 of 18 topics would arrive')
+    assert 'unreadable' not in browser.text('[data-view=try].columns').lower()
+
+    sensors.publish([(f'plant/dev{i}', '{"t":20}' if i == 5 else '{"temp":20}') for i in range(18)] * 2)
+    says('#unreadable', '2 unreadable on plant/dev5')
+    says('#messages .branch', '1 unreadable 17 of 18 topics would arrive')
+    assert texts(SIGNS) == ['–'] * 5 + ['?'] + ['–'] * 12
+    check_accessibility()
+
+    browser.click('#delivered-only')
+    browser.click('#n-unreadable')
+    assert texts('#messages .name') == ['plant/dev5']
+    browser.click('#as-list')
+    assert texts(SIGNS) == ['?', '?']
+    browser.click('#messages button')
+    says('#verdict', '? held back as unreadable')
+
+    try_filter('plant/+', 'sql:.temp IS NOT NULL')
+    says('#no-messages', 'No message is unreadable.')
+    browser.click('#unreadable-only')
+    says('#messages', 'plant/dev17')
+    assert '?' not in texts(SIGNS)
+
+
+def test_fields_in_separate_messages_are_not_unreadable():
+    broker = start()
+    open_page(broker.address + '#topic=oven&filter=becomes%26partial%26.t>80%26.mode=run')
+    await_counts()
+    Client(broker).publish([('oven', '{"t":90}'), ('oven', '{"mode":"run"}')])
+    says('#messages', '.mode=run')
+    assert texts(SIGNS) == ['✓', '–']
+
+
+def test_a_full_queue_is_a_problem_but_the_tests_of_its_limit_are_not():
+    broker = start(SMALL_QUEUES)
+    publisher, pager, monitor = (Client(broker) for _ in range(3))
+    slow = Connection(broker.port, 'slow', '')
+    pager.subscribe('door?silent:1s')
+    monitor.subscribe('$SYS/broker/publish/messages/dropped')
+    slow.subscribe('orders?.amount>100', 1)  # it never reads again
+    for _ in range(3):
+        broker.process.send_signal(signal.SIGHUP)
+        publisher.wait(1)
+        publisher.publish([('door', 'open')])
+        publisher.wait(2)
+    n_test_drops = int(monitor.received()[-1][1])
+    assert n_test_drops >= 3
+    publisher.publish([('orders', '{"amount":500}')], retain=True)
+    open_page(broker.address + '#topic=orders&client=slow')
+    says('#client-verdict', '✓ passes its filters')
+    browser.wait('drops.lost !== undefined')
+    assert browser.text('#client-warning') == '' and texts('.badge.loss') == []
+
+    for _ in range(4):
+        publisher.publish([('orders', '{"amount":500}')] * 25, qos=1)
+        browser.run('return ask("getStats")')  # the console's own queue stays short
+    publisher.wait(1)
+    dropped = f'has dropped {int(monitor.received()[-1][1]) - n_test_drops} messages for a full queue'
+    says('#client-verdict', '? passes its filters, but its queue may be full')
+    says('#client-warning', dropped)
+
+    open_page(broker.address + '#refused', 'document.querySelector(".badge.loss")')  # an operator who comes later
+    says('#drops:not([hidden])', dropped)
+    check_accessibility()
+
+
+def test_the_console_says_that_it_cannot_see_full_queues():
+    broker = start(ANONYMOUS + WEBSOCKETS + 'sys_interval 0\n')
+    open_page(broker.address + '#refused', 'document.querySelector("#passed").textContent')
+    assert 'cannot tell' in browser.text('#drops-unknown')
+
+
+def test_a_repeated_refusal_has_one_row():
+    broker = start()
+    broker.subscribe('billing', 'orders?.amount=>100')
+    broker.login = ['-u', 'shop']
+    for i in range(5):
+        broker.subscribe(f'web-{i}', *['cart?.id==5 and .n=1'] * 30)
+    open_page(broker.address + '#refused', 'document.querySelector("#refused tr")')
+    assert texts('#refused td.code') == ['cart?.id==5 and .n=1', 'orders?.amount=>100']
+    says('#refused tr', '150 times web-4 web-3 web-2 and others user shop')
+
+
+def test_topics_break_after_a_slash():
+    topic = 'building-north/first-floor/meeting-room/air-quality/measurements'
+    broker = start()
+    broker.subscribe('hvac', topic + '?.co2>1000')
+    open_page(broker.address + '#filters')
+    for width in 1280, 390:
+        browser.look(width, 800)
+        lines = browser.run(LINES, '#filters td.code')
+        assert len(lines) > 1 and all(line.endswith('/') for line in lines[:-1]), lines
+        assert ''.join(lines) == topic
