@@ -21,6 +21,7 @@ skip_without('jq')
 [WHEN_IN_DOUBT] = manual.code_spans(manual.example('letters-ways'))
 *DYNAMIC_RIGHTS, ADMISSION, _ = manual.code_spans(manual.example('letters-rights'))
 SERVICE, ALERT, TRIAL = map(manual.example, ('letters-subscriber', 'letters-alert', 'letters-trial'))
+SELECT = manual.example('letters-select')
 PRINT, SAVE_PAYLOAD = manual.examples('letters-read')
 MIGRATE = ROOT / '.deps/mosquitto-source/plugins/dynamic-security/migrate_to_dynsec.py'
 CONTROL = '$CONTROL/subscription-filter/v1'
@@ -178,6 +179,40 @@ def test_read_the_kept_messages(shop):
     assert rb' orders/new [{"class":"secret"},{"class":"a \"b\": c"}] ' + renamed + b'\n' in shop.run(PRINT)
     shop.run(SAVE_PAYLOAD)
     assert (shop.folder / 'payload').read_bytes() == binary
+
+
+def test_a_mended_condition_selects_the_missed_orders(shop):
+    orders = {(name, amount): form % (2**63 - 1, amount) for name, form in CHANGES.items() for amount in (20, 500)}
+    shop.publish(*orders.values())
+    kept = shop.kept()
+
+    def select(command):
+        lines = [line.split(b':', 1) for line in shop.run(command).splitlines()]
+        return {kept[int(n) - 1]: json.loads(message)['payload'] for n, message in lines if int(n) <= len(kept)}
+
+    missed = [orders[name, 500] for name in ('renamed', 'text', 'oversized')]
+    assert select(SELECT) == {order: order.decode() for order in missed}
+    assert list(select(SELECT.replace(' -n ', ' -n -v '))) == [order for order in kept if order not in missed]
+
+
+def test_the_shell_leaves_the_condition_as_it_is():
+    shop = Shop()
+    shop.script = SERVICE.replace('.amount > 100', '''."pm2.5" > 100 AND $topic <> '`a` \\b' ''')
+    shop.start_service()
+    shop.publish(b'{"pm2.5":500}', b'{"pm25":500}')
+    assert shop.kept() == [b'{"pm25":500}']
+
+
+def test_a_bypass_is_first_aid_for_connected_clients():
+    shop = Shop()
+    connected, offline = shop.subscriber(), shop.connect('billing', 'offline')
+    offline.subscribe(FILTER, 1)
+    offline.disconnect()
+    shop.run(SWITCH_OFF)
+    renamed = CHANGES['renamed'] % (1, 500)
+    shop.publish(renamed)
+    assert payloads(connected) == [renamed]
+    assert payloads(shop.connect('billing', 'offline')) == []
 
 
 def test_change_the_condition_for_a_mixed_topic_and_remove_the_subscriber(shop):
