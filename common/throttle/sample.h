@@ -103,7 +103,13 @@ static inline bool sample_differs(const uint64_t *words, const uint64_t *old_wor
     return false;
 }
 
-/* The same for the values of `changed`, where numbers must differ by as much as by: says. */
+/* Whether one of `n` values is there. */
+static inline bool sample_has_any(const uint64_t *words, size_t n) {
+    static const uint64_t nothing[MAX_WORDS];
+    return sample_differs(words, nothing, n);
+}
+
+/* sample_differs for the values of `changed`, where numbers must differ by as much as by: says. */
 bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
                         const uint64_t *old_words);
 

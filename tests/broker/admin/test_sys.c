@@ -85,7 +85,7 @@ static void test_one_filter_counts_each_copy_once(void) {
     client_publish(writer, &(struct publish){.topic = "t", .qos = 1, .user = user});
     user[2 * 256] = NULL;
     client_publish(writer, &(struct publish){.topic = "t", .qos = 1, .user = user});
-    check_counts(admin, "too many properties do not count as an unknown value", 1, 1, 0);
+    check_counts(admin, "too many properties count as unknown", 1, 1, 1);
 }
 
 static void test_bytes_of_held_back_copies_add_up(void) {

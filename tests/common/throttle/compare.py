@@ -268,10 +268,12 @@ def read_result(text: str) -> list[tuple[int, bool]]:
     return result
 
 
-def without_per_note(notes: str, options: Options, messages: list[Message]) -> str:
-    """The note on per: is right only for a field that no message has."""
+def without_right_notes(notes: str, options: Options, messages: list[Message]) -> str:
+    """The note on per: is right only for a field that no message has, and that on JSON only for a broken line."""
     missing = [name for name in options.per if name != '$topic' and all(name not in m.fields for m in messages)]
     right = tuple(f'mosquitto_filter: note: no message so far has {name}, so per:' for name in missing)
+    broken = [message.number + 1 for message in messages if not message.is_readable]
+    right += tuple(f'mosquitto_filter: note: line {line}: the payload is not JSON' for line in broken)
     return ''.join(line for line in notes.splitlines(keepends=True) if not line.startswith(right))
 
 
@@ -289,7 +291,7 @@ def main() -> None:
             [program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False
         )
         got, expected = read_result(run.stdout), replay(options, messages)
-        notes = without_per_note(run.stderr, options, messages)
+        notes = without_right_notes(run.stderr, options, messages)
         is_quiet = notes in ('', LIST_NOTE + '\n', NO_JSON_NOTE + '\n', BROKEN_NOTE + '\n')
         if got != expected or not is_quiet:
             print(f'not ok 1 - log {i}: {text}\n{log}# expected {expected}\n# got      {got}\n# {run.stderr}\n1..1')
