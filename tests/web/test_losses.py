@@ -56,13 +56,18 @@ def test_one_renamed_sensor_among_18_stands_out():
     assert '?' not in texts(SIGNS)
 
 
-def test_fields_in_separate_messages_are_not_unreadable():
+def test_fields_in_separate_messages_and_deletions_are_not_unreadable():
     broker = start()
     open_page(broker.address + '#topic=oven&filter=becomes%26partial%26.t>80%26.mode=run')
     await_counts()
     Client(broker).publish([('oven', '{"t":90}'), ('oven', '{"mode":"run"}')])
     says('#messages', '.mode=run')
     assert texts(SIGNS) == ['✓', '–']
+    try_filter('oven', '.t>80')
+    says('#unreadable', '1 unreadable')
+    Client(broker).publish([('oven', '')], retain=True)
+    says('#delivered', 'Of 3 messages')
+    assert texts(SIGNS) == ['–', '?', '✓']
 
 
 def test_a_full_queue_is_a_problem_but_the_tests_of_its_limit_are_not():
