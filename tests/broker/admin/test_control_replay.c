@@ -69,6 +69,8 @@ static void test_unreadable_messages_are_marked(void) {
         {"sql:([1] > 5) IS NOT FALSE", "[0]|[0,1]", "--"},
         {"becomes&[1]>5", "[0,6]|[0,7]|[0]", "--?"},
         {"get:[1]&[0]>5", "[6,1]|[6]|[1]", "-?-"},
+        {"changed:[1]", "[0,1]|[0,1]|[0]|[0,1]", "--?-"},
+        {"silent:1m&changed:[1]", "[0]", "?"},
     };
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");
     for (size_t i = 0; i < N_ROWS(rows); i++) {
