@@ -13,7 +13,7 @@ import manual
 import pytest
 from cases import skip_without
 from node_red import flows_of, node_red
-from routing import SUBSCRIPTIONS, Program, build_go, check_calls, start_broker
+from routing import PAYLOADS, SUBSCRIPTIONS, TOPIC, Program, build_go, check_calls, start_broker
 
 PROGRAMS = Path(__file__).resolve().parent / 'programs'
 # Beside those of the manual: SQL with characters that regular expressions know, a final #, and a throttle.
@@ -42,6 +42,22 @@ def test_paho_go():
     broker = start_broker()
     source = PROGRAMS / 'callbacks.go'
     check_program(broker, Program(build_go(source, broker.folder), str(broker.port), *ARGUMENTS))
+
+
+def test_paho_go_with_a_route_for_the_bare_topic_gets_the_queue_after_an_edit():
+    broker = start_broker()
+    command = [build_go(PROGRAMS / 'callbacks.go', broker.folder), str(broker.port), 'hot']
+    old, new = (Program(*command, f'sensor/+/temperature?.value>{limit}') for limit in (25, 10))
+    old.start()
+    broker.log.await_line('Sending SUBACK to callbacks')
+    old.stop()
+    broker.log.await_line('Client callbacks [')
+    broker.publish(*PAYLOADS, topic=TOPIC)
+    new.start()
+    broker.log.await_line('Sending SUBACK to callbacks', times=2)
+    broker.publish('{"value":5}', '{"value":11}', topic=TOPIC)
+    new.log.await_line('{"value":11}')
+    assert [line.split()[-1] for line in new.log.lines] == ['{"value":30}', '{"value":11}']
 
 
 @pytest.mark.parametrize('version', ['3', '5'])

@@ -3,6 +3,7 @@
 
 import sys
 
+import manual
 import pytest
 from cases import skip_without
 from routing import CALLS, PAYLOADS, REAL_TOPIC, TOPIC, Program, by_callback, check_calls, start_broker, table
@@ -60,6 +61,28 @@ def test_messages_that_were_queued_across_a_restart_reach_their_callbacks(python
     broker.publish(*PAYLOADS, topic=TOPIC)
     program.start()
     assert by_callback(program.calls(broker)) == by_callback(CALLS * 2)
+
+
+@pytest.mark.parametrize('python', PYTHONS, ids=['debian', 'paho2'])
+def test_a_callback_for_the_bare_topic_gets_the_queue_after_an_edit(python):
+    broker = start_broker()
+    add_callback, subscribe = manual.example('client-bare-callback').splitlines()
+
+    def deploy(limit):
+        changes = [
+            ('client.subscribe([(subscription, 1) for subscription in CALLBACKS])', subscribe.replace('25', limit)),
+            ('client.message_callback_add(subscription, callback)', add_callback),
+        ]
+        broker.log.lines.clear()
+        return start_program(broker, python, changes)
+
+    deploy('25').stop()
+    broker.log.await_line('Client callbacks [')
+    broker.publish(*PAYLOADS, topic=TOPIC)
+    program = deploy('10')
+    broker.publish('{"value":5}', '{"value":11}', topic=TOPIC)
+    program.log.await_line('{"value":11}')
+    assert [line.split()[-1] for line in program.log.having('hot ')] == ['{"value":30}', '{"value":11}']
 
 
 def test_filters_can_be_added_to_a_session_from_before_a_restart():
