@@ -4,9 +4,9 @@
  * all of them get the same messages: their filters have the same sorted text (filter/host.h), and the rules let them read
  * the same (sections.h).
  *
- * With a config_file, the plugin holds the members without a filter too, so that a new rule can move them. A member beyond
- * a limit is *plain* instead: it stays in the group that it has named, which needs no markers. Then all other members
- * without a filter are plain too, or each message would arrive twice.
+ * With a config_file or with queues (queues.h), the plugin holds the members without a filter too, so that a new rule can
+ * move them, and a queue can pass them over. A member beyond a limit is *plain* instead: it stays in the group that it has
+ * named, which needs no markers. Then all other members without a filter are plain too, or each message would arrive twice.
  *
  * Nobody can be plain where a rule depends on the reader. If such a rule comes later, the members that are still beyond a
  * limit are unsubscribed, because they would take turns with members that may read other messages.
