@@ -1,0 +1,404 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""plugin_opt_share_groups per_name: the members of a share name form one queue, whatever their filters."""
+
+import json
+import struct
+
+import mqtt
+import pytest
+from plugin_broker import CONTROL
+from process import STORES
+from stage import new_port
+from work_queue import COMMANDS, GROUP, JOBS, PER_NAME, SCARCE_MEMORY, SKIP, UNFILTERED, WorkQueue, orders
+
+WIDER = UNFILTERED + '?.amount>50'
+NARROWER = UNFILTERED + '?.amount>150'
+TWICE = 'a job can run twice'
+NO_SUBSCRIPTION = 0x11
+
+
+def amounts(*values):
+    return [{'n': n, 'amount': amount} for n, amount in enumerate(values)]
+
+
+def counts(*workers):
+    return [len(worker.messages()) for worker in workers]
+
+
+def n_notes(queue):
+    queue.wait(2)
+    return queue.new_log().count(TWICE)
+
+
+# ---- one queue ----
+
+
+def test_each_job_goes_to_one_member_that_wants_it():
+    queue = WorkQueue(PER_NAME)
+    old, new, plain = queue.worker('old', GROUP), queue.worker('new', WIDER), queue.worker('plain', UNFILTERED)
+    queue.publish(amounts(*[500, 70, 5] * 30))
+    jobs = old.numbers(), new.numbers(), plain.numbers()
+    assert sorted(sum(jobs, [])) == list(range(90))
+    assert [{n % 3 for n in numbers} for numbers in jobs] == [{0}, {0, 1}, {0, 1, 2}]
+    assert n_notes(queue) == 0
+
+
+def test_other_names_and_topic_filters_get_their_own_copy():
+    queue = WorkQueue(PER_NAME)
+    workers = queue.worker('old', GROUP), queue.worker('new', WIDER)
+    audit = queue.worker('a', GROUP.replace('workers', 'audit')), queue.worker('b', WIDER.replace('workers', 'audit'))
+    wildcard = queue.worker('c', GROUP.replace('orders', '%2B'))
+    assert queue.deal(*workers) == queue.collect(*audit) == queue.collect(wildcard) == JOBS
+
+
+@pytest.mark.parametrize('pattern', [[500], [500, 5], [500, 70, 5]], ids=str)
+def test_the_load_follows_the_connected_members(pattern):
+    """Each of ten gets 60 on average, with a standard deviation of at most 7.4."""
+    queue = WorkQueue(PER_NAME + SKIP)
+    queue.add_offline(5, UNFILTERED)
+    fleet = [queue.worker(f'w{i}', text) for i, text in enumerate([UNFILTERED] * 4 + [GROUP] * 5 + [WIDER])]
+    queue.publish(amounts(*pattern * 600), qos=0)
+    shares = [sum(n % len(pattern) == 0 for n in worker.numbers()) for worker in fleet]
+    assert sum(shares) == 600 and min(shares) > 30 and max(shares) < 90, shares
+
+
+@pytest.mark.parametrize('lines', ['', SKIP])
+def test_offline_groups_get_only_what_no_connected_one_wants(lines):
+    queue = WorkQueue(PER_NAME + lines)
+    queue.worker('drops', UNFILTERED, qos=0).leave()
+    queue.worker('first', WIDER).leave()
+    here = queue.worker('here', GROUP)
+    queue.worker('last', NARROWER).leave()
+    queue.publish(amounts(*[500, 70] * 20))
+    assert counts(here, queue.worker('first'), queue.worker('last')) == [20, 20, 0]
+
+
+def test_skip_parks_members_without_a_filter():
+    queue = WorkQueue(PER_NAME + SKIP)
+    live = queue.worker('live', UNFILTERED)
+    queue.add_offline(3, UNFILTERED)
+    assert queue.deal(live) == list(range(20))
+
+
+def test_prefixes_and_get_join_the_queue():
+    queue = WorkQueue(PER_NAME)
+    prefixed = queue.worker('prefixed', '$share/workers/?.amount>100/orders')
+    value, missing = queue.worker('value', WIDER + '&get:.amount'), queue.worker('missing', WIDER + '&get:.missing')
+    queue.send_jobs(40)
+    whole, values = prefixed.messages(), value.messages()
+    assert (len(whole + values), missing.messages()) == (40, [])
+    assert ({m.topic for m in whole}, {m.payload for m in values}) == ({'?.amount>100/orders'}, {b'500'})
+
+
+def test_a_second_prefix_outside_a_group_joins_no_queue():
+    queue = WorkQueue(PER_NAME)
+    readers = [queue.worker(name, '?.amount>50/orders', '?.amount>100/orders', '?.n>=0/orders') for name in 'ab']
+    queue.send_jobs()
+    assert counts(*readers) == [40, 40]
+
+
+def test_a_job_that_goes_elsewhere_is_not_counted():
+    queue = WorkQueue(PER_NAME + CONTROL)
+    fleet = queue.worker('old', GROUP), queue.worker('new', WIDER)
+    queue.send_jobs(20)
+    counters = {f['clientid']: (f['passed'], f['dropped']) for f in queue.control('listFilters')['filters']}
+    assert counters == {worker.name: (len(worker.messages()), 20) for worker in fleet}
+
+
+def test_a_member_that_is_always_passed_over_is_not_told_that_nothing_has_matched():
+    queue = WorkQueue(PER_NAME + 'plugin_opt_notes messages\n')
+    queue.worker('here', GROUP)
+    queue.worker('away', WIDER, '$SYS/broker/subscription-filter/notes/away').leave()
+    queue.send_jobs(40)
+    queue.wait(5)
+    queue.settle(80)
+    assert queue.worker('away').messages() == []
+
+
+# ---- who stays apart ----
+
+
+def test_options_that_remember_stay_apart():
+    queue = WorkQueue(PER_NAME)
+    workers, changed = (queue.worker('old', GROUP), queue.worker('new', WIDER)), queue.worker(
+        'c', WIDER + '&changed:.n'
+    )
+    assert queue.deal(*workers) == changed.numbers() == JOBS
+    assert n_notes(queue) == 1
+
+
+def test_members_whose_rules_differ_have_separate_queues():
+    queue = WorkQueue(PER_NAME, rules=[{'name': 'r', 'topic': '#', 'read': "$clientid LIKE 'boss%' OR .amount < 400"}])
+    staff = queue.worker('staff1', GROUP), queue.worker('staff2', UNFILTERED)
+    bosses = queue.worker('boss1', GROUP), queue.worker('boss2', WIDER)
+    queue.publish(amounts(*[200, 900] * 20))
+    assert (queue.collect(*staff), queue.collect(*bosses)) == (list(range(0, 40, 2)), list(range(40)))
+
+
+TENANT_ACL = 'user ann\ntopic readwrite orders\n'  # bob may subscribe, but reads nothing
+
+
+@pytest.mark.parametrize('is_away', [False, True])
+@pytest.mark.parametrize('others', [[WIDER], [UNFILTERED], [WIDER, NARROWER]], ids=str)
+def test_another_login_takes_no_job(others, is_away):
+    queue = WorkQueue(PER_NAME + SKIP, acl=TENANT_ACL)
+    own = [queue.worker('old', GROUP), queue.worker('new', GROUP + '&.n>=0')]
+    for i, text in enumerate(others):
+        queue.worker(f'other{i}', text, user='bob')
+    for worker in own if is_away else []:
+        worker.leave()
+    assert queue.deal(*['old', 'new'] if is_away else own) == JOBS
+    assert n_notes(queue) > 0
+
+
+@pytest.mark.parametrize('place', range(3))
+def test_a_group_with_two_logins_stays_apart_until_it_has_one(place):
+    queue = WorkQueue(PER_NAME)
+    old = queue.worker('old', GROUP)
+    new = [queue.worker(f'new{i}', WIDER, user='bob' if i == place else 'ann') for i in range(3)]
+    assert queue.deal(old) == queue.collect(*new) == JOBS
+    new[place].unsubscribe(WIDER)
+    assert queue.deal(old, *new) == JOBS
+
+
+def test_the_login_of_a_session_is_that_of_its_last_connection():
+    queue = WorkQueue(PER_NAME)
+    old = queue.worker('old', GROUP)
+    assert queue.deal(old, queue.worker('new', WIDER)) == JOBS
+    new = queue.worker('new', user='bob')
+    assert queue.deal(old) == new.numbers() == JOBS
+    assert queue.deal(old, queue.worker('new')) == JOBS
+
+
+@pytest.mark.parametrize('store', STORES)
+def test_a_restart_keeps_the_logins(store):
+    queue = WorkQueue(PER_NAME, store=store)
+    queue.worker('old', GROUP), queue.worker('new', WIDER), queue.worker('other', NARROWER, user='bob')
+    queue.restart()
+    assert queue.deal('old', 'new') == queue.worker('other', user='bob').numbers() == JOBS
+
+
+def test_skip_parks_members_without_a_filter_only_while_they_have_one_login():
+    queue = WorkQueue(PER_NAME + SKIP, acl=TENANT_ACL)
+    live = queue.worker('live', UNFILTERED)
+    [away] = queue.add_offline(1, UNFILTERED)
+    other = queue.worker('other', UNFILTERED, user='bob')
+    queue.send_jobs(15)
+    assert (counts(live), queue.queued(away)) == ([10], 10)
+    other.unsubscribe(UNFILTERED)
+    assert queue.deal(live) == list(range(20))
+
+
+def test_members_beyond_a_limit_stay_apart_and_get_the_note():
+    """The new member makes the others without a filter plain, also the parked one."""
+    queue = WorkQueue(PER_NAME + SKIP)
+    live, filtered = queue.worker('live', UNFILTERED), queue.worker('filtered', GROUP)
+    [away] = queue.add_offline(1, UNFILTERED)
+    full = queue.worker('full', *[f'$share/{i:060000}/other' for i in range(140)], UNFILTERED)  # the limit is 8 MB
+    assert n_notes(queue) == 1
+    returned = queue.worker(away)
+    assert (queue.deal(live, full, returned), filtered.numbers()) == (list(range(20)), JOBS)
+    returned.unsubscribe(UNFILTERED)
+    returned.leave()
+    assert queue.worker(away).unsubscribe(UNFILTERED) == NO_SUBSCRIPTION
+
+
+# ---- groups that are gone ----
+
+
+def hold(queue, payloads):
+    """Publish with QoS 2, and return the PUBRELs. These deliver the messages without an event."""
+    releases = [mqtt.packet(mqtt.PUBREL, struct.pack('!H', i + 1)) for i in range(len(payloads))]
+    for i, payload in enumerate(payloads):
+        both = mqtt.publication('orders', json.dumps(payload).encode(), qos=2, packet_id=i + 1)
+        queue.publisher.ping(both.removesuffix(releases[i]))
+    return b''.join(releases)
+
+
+def test_a_group_that_another_plugin_has_emptied_takes_no_job():
+    queue = WorkQueue(PER_NAME + COMMANDS)
+    kept = queue.worker('kept', GROUP)
+    for i in range(8):
+        queue.worker(f'gone{i}', f'{WIDER}.{i + 1}', 'other')
+        queue.command(f'remove gone{i} $share/workers\x02kv:.amount>50.{i + 1}/orders')
+    assert queue.deal(kept) == JOBS
+
+
+def test_an_expired_session_takes_no_job():
+    queue = WorkQueue(PER_NAME)
+    queue.worker('kept', GROUP).leave()
+    for i in range(8):
+        queue.worker(f'gone{i}', f'{WIDER}.{i + 1}', expiry_s=1).leave()
+    releases = hold(queue, orders('1' * 10))
+    queue.pass_time(5000)
+    while 'Expiring client gone7' not in queue.log():
+        queue.publisher.ping()
+    queue.publisher.ping(releases)
+    assert queue.collect('kept') == JOBS
+
+
+def test_a_will_in_the_middle_of_a_delivery_has_its_own_draw():
+    """The plugin kicks a client in the READ for the first group, and its will is a job."""
+    queue = WorkQueue(PER_NAME + COMMANDS)
+    fleet = [queue.worker(f'w{i}', f'{WIDER}.{i + 1}') for i in range(3)]
+    for n in range(1, 31):
+        queue.worker('victim', will=('orders', b'{"n":%d,"amount":500}' % -n, 1, 0))
+        fleet[0].command('kick-at 1 victim 1')
+        queue.publish([{'n': n, 'amount': 500}])
+        fleet[0].command('kick-at 0')
+    numbers = sorted(json.loads(m.payload)['n'] for worker in fleet for m in worker.messages() if m.topic == 'orders')
+    assert [n for n in numbers if n > 0] == list(range(1, 31))
+    assert len(numbers) == len(set(numbers)) > 30
+
+
+@pytest.mark.parametrize('lines', ['', PER_NAME])
+def test_an_offline_member_that_is_kicked_with_its_will_gets_no_job(lines):
+    queue = WorkQueue(lines + SKIP + COMMANDS)
+    live = queue.worker('live', GROUP)
+    [away] = queue.add_offline(1)
+    admin = queue.worker('admin', 'orders')
+    releases = hold(queue, orders('01'))
+    admin.command(f'kick-at 1 {away} 1')
+    queue.publisher.ping(releases)
+    assert (live.numbers(), queue.queued(away)) == ([1], 0)
+
+
+def test_such_a_kick_takes_no_job_from_members_without_a_filter():
+    queue = WorkQueue(COMMANDS)
+    plain = queue.worker('plain', UNFILTERED)
+    [away] = queue.add_offline(1)
+    admin = queue.worker('admin', 'orders')
+    releases = hold(queue, orders('0000'))
+    admin.command(f'kick-at 1 {away} 1')
+    queue.publisher.ping(releases)
+    assert queue.collect(plain, away) == [0, 1, 2, 3]
+
+
+def test_at_the_memory_limit_the_first_group_gets_the_job(monkeypatch):
+    """The broker then cannot tell whether it has another group, and this one is gone."""
+    monkeypatch.setenv('DRAWS_AT_MEMORY_LIMIT', '1')
+    queue = WorkQueue(PER_NAME + COMMANDS + 'memory_limit 3000000\n', plugin=SCARCE_MEMORY)
+    fleet = queue.worker('old', GROUP), queue.worker('new', WIDER)
+    queue.worker('gone', NARROWER, 'other')
+    queue.command('remove gone $share/workers\x02kv:.amount>150/orders')
+    assert queue.deal(*fleet) == JOBS
+    assert 'an addition has failed' in queue.log()
+
+
+# ---- switching ----
+
+
+@pytest.mark.parametrize('store', STORES)
+@pytest.mark.parametrize('crashes', [False, True])
+def test_switching_on_and_off_loses_nothing(store, crashes):
+    queue = WorkQueue(SKIP, store=store)
+    queue.worker('old', GROUP), queue.worker('new', WIDER)
+    n_copies = 2
+    for lines, n_next in (PER_NAME, 1), ('', 2):
+        queue.send_jobs()
+        queue.save()
+        queue.set_plugin_lines(lines)
+        queue.restart(crashes)
+        assert queue.collect('old', 'new') == sorted(JOBS * n_copies)
+        n_copies = n_next
+        assert queue.deal(queue.worker('old'), queue.worker('new')) == sorted(JOBS * n_copies)
+
+
+def test_persist_sqlite_keeps_members_without_a_filter_through_both_switches():
+    queue = WorkQueue(SKIP, store='sqlite')
+    queue.worker('plain', UNFILTERED), queue.worker('filtered', GROUP)
+    for lines, doubled in (PER_NAME, []), ('', JOBS):
+        queue.set_plugin_lines(lines)
+        queue.restart()
+        assert queue.deal('plain', 'filtered') == sorted([*range(20), *doubled])
+
+
+# ---- the note without the setting ----
+
+
+@pytest.mark.parametrize('rules', [None, []], ids=['no config_file', 'config_file'])
+@pytest.mark.parametrize('texts', [(UNFILTERED, GROUP), (GROUP, UNFILTERED)], ids=['adoption', 'rollback'])
+def test_a_first_filter_gets_the_note(texts, rules):
+    queue = WorkQueue(rules=rules)
+    queue.worker('first', texts[0])
+    second = queue.worker('second', '$SYS/broker/subscription-filter/notes/second', texts[1])
+    assert n_notes(queue) == 1
+    assert sum(b'set plugin_opt_share_groups per_name' in message.payload for message in second.messages()) == 1
+
+
+def test_no_note_without_a_member_that_has_no_filter():
+    queue = WorkQueue()
+    queue.worker('other_name', UNFILTERED.replace('workers', 'audit'), 'orders')
+    queue.worker('left', UNFILTERED).unsubscribe(UNFILTERED)
+    queue.worker('expired', UNFILTERED, expiry_s=1).leave()
+    queue.wait(5)
+    queue.worker('adopts', UNFILTERED, GROUP)
+    assert n_notes(queue) == 0
+
+
+def test_the_search_for_such_a_member_is_limited_in_each_round():
+    """Each new filter searches 300 clients, and finds the last. The limit is 20,000."""
+    queue = WorkQueue(CONTROL)
+    for i in range(300):
+        queue.worker(f'device{i}').leave()
+    texts = [f'$share/g{i}/orders' for i in range(90)]
+    queue.worker('plain', *texts)
+    entries = mqtt.subscription([text + '?.amount>100' for text in texts])
+    queue.worker('filtered').ask(mqtt.packet(mqtt.SUBSCRIBE, entries), mqtt.SUBACK)
+    n_first = queue.control('getStats')['noted']
+    assert 60 < n_first <= 20000 // 300
+    queue.worker('later', texts[-1] + '?.amount>50')
+    assert queue.control('getStats')['noted'] == n_first + 2
+
+
+# ---- bridges and clusters ----
+
+
+def listener(port):
+    return f'set_tcp_nodelay true\nlistener {port} 127.0.0.1\n'
+
+
+def await_subscription(queue, client_id):
+    while client_id not in [entry['clientid'] for entry in queue.control('listFilters')['filters']]:
+        pass
+
+
+def send_through(source, target):
+    """Publish jobs, and wait until the other broker has all that it gets."""
+    watcher = target.worker('watcher', 'end', expiry_s=0)
+    source.send_jobs(20)
+    source.publish([{}], 'end')
+    while not watcher.messages():
+        pass
+
+
+def test_a_bridge_is_a_member_like_any_other():
+    port = new_port()
+    hub = WorkQueue(PER_NAME + CONTROL + 'plugin_opt_mqtt3 filter\n' + listener(port))
+    local = hub.worker('local', GROUP)
+    edge = WorkQueue(
+        f'connection hub\naddress 127.0.0.1:{port}\nremote_clientid edge\nremote_username ann\nnotifications false\n'
+        f'bridge_protocol_version mqttv311\ntry_private false\ntopic end in 1\ntopic {WIDER} in 1\n'
+    )
+    remote = edge.worker('remote', 'orders')
+    await_subscription(hub, 'edge')
+    send_through(hub, edge)
+    jobs = local.numbers(), remote.numbers()
+    assert all(jobs) and sorted(sum(jobs, [])) == list(range(20))
+
+
+def test_each_node_of_a_cluster_has_its_queue():
+    port = new_port()
+    a = WorkQueue(PER_NAME + CONTROL + 'plugin_opt_cluster a\n' + listener(port))
+    b = WorkQueue(
+        f'{PER_NAME}plugin_opt_cluster b\nconnection a\naddress 127.0.0.1:{port}\nbridge_protocol_version mqttv50\n'
+        'local_clientid cluster.a\nremote_clientid node.b\nremote_username node.b\nnotifications false\n'
+        'topic "%23?sql:cluster IS NULL" in 1\n'
+    )
+    only_local = [f'{UNFILTERED}?sql:cluster IS NULL AND .amount > {amount}' for amount in (50, 100)]
+    at_a, at_b = ([node.worker(f'w{i}', text) for i, text in enumerate(only_local)] for node in (a, b))
+    audit = [b.worker(f'audit{i}', text.replace('workers', 'audit')) for i, text in enumerate([GROUP, WIDER])]
+    await_subscription(a, 'node.b')
+    send_through(a, b)
+    assert (a.collect(*at_a), b.collect(*at_b), b.collect(*audit)) == (list(range(20)), [], list(range(20)))
+    assert b.deal(*at_b) == b.collect(*audit) == JOBS
