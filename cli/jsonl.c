@@ -72,9 +72,10 @@ static enum cli_exit find_subject(struct matcher *matcher, const char *text, siz
 /* ---- notes ---- */
 
 /* Print a note with the number of the line, unless an earlier line has had it. */
-static void print_once(void *user, const char *text, size_t bytes) {
+static void print_once(void *user, const struct sf_note *note) {
     struct matcher *matcher = user;
-    const uint64_t hash = text_hash_64(TEXT_HASH_64_START, text, bytes);
+    const struct sf_sentence sentence = sf_note_sentence(note);
+    const uint64_t hash = text_hash_64(TEXT_HASH_64_START, sentence.text, strlen(sentence.text));
     for (size_t i = 0; i < matcher->n_notes; i++) {
         if (matcher->notes[i] == hash) {
             return;
@@ -82,7 +83,7 @@ static void print_once(void *user, const char *text, size_t bytes) {
     }
     if (matcher->n_notes < MAX_NOTES) {
         matcher->notes[matcher->n_notes++] = hash;
-        complain("note: line %zu: %.*s", matcher->line->number, (int)bytes, text);
+        complain("note: line %zu: %s", matcher->line->number, sentence.text);
     }
 }
 
@@ -92,11 +93,10 @@ static void note_members(struct matcher *matcher, json_t *object) {
     json_object_foreach(object, name, value) {
         if (strcmp(name, "expr") != 0 && strcmp(name, "props") != 0 &&
             strcmp(name, "payload") != 0 && strcmp(name, "attrs") != 0) {
-            char note[sizeof(struct sf_shown) + 100];
-            snprintf(note, sizeof note,
-                     "\"%s\" is ignored; the members are expr, props, payload and attrs",
-                     sf_show(sf_text_of(name)).text);
-            print_once(matcher, note, strlen(note));
+            const struct sf_sentence note =
+                sf_sentence("\"%s\" is ignored; the members are expr, props, payload and attrs",
+                            sf_show(sf_text_of(name)).text);
+            print_once(matcher, &(struct sf_note){note.text});
         }
     }
 }
@@ -152,7 +152,7 @@ static const char *judge(struct matcher *matcher, const struct subject *subject,
                          const json_t *attrs) {
     struct sf_filter *filter = subject->filter;
     if (subject_may_be_subscription(subject)) {
-        print_once(matcher, READ_AS_EXPRESSION, strlen(READ_AS_EXPRESSION));
+        print_once(matcher, &(struct sf_note){READ_AS_EXPRESSION});
     }
     subject_note_topic(subject, json_string_value(json_object_get(attrs, "$topic")), print_once,
                        matcher);

@@ -10,21 +10,20 @@
 #include "cli/playback.h"
 
 enum { MISSPELT_MAX_FIELDS = 8 }; /* further ones are not examined */
-enum { MISSPELT_NOTE_BYTES = 768 };
 
 /* Begin with zeros. */
 struct misspelt {
     unsigned n_messages;
     struct misspelt_field {
         bool was_found;
-        char note[MISSPELT_NOTE_BYTES];
+        struct sf_sentence note;
     } fields[MISSPELT_MAX_FIELDS];
     struct misspelt_per {
         uint8_t found;    /* see per_lint.h */
         size_t n_lacking; /* messages since `found` last grew */
         bool names_meant; /* `note` names the field that was probably meant */
         bool is_needed;   /* a message without the field was of the kind that the filter is about */
-        char note[MISSPELT_NOTE_BYTES];
+        struct sf_sentence note;
     } per;
 };
 

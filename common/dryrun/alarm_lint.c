@@ -3,7 +3,7 @@
 
 #include "filter/host_explain.h"
 
-bool alarm_lint(const struct simulator *simulator, struct sf_message *message, sf_write_fn *write, void *user) {
+bool alarm_lint(const struct simulator *simulator, struct sf_message *message, sf_note_fn *write, void *user) {
     const struct sf_delivery *options = simulator->throttle == NULL ? NULL : sf_filter_delivery(simulator->filter);
     if (options == NULL || !options->has_becomes || options->keeps_results) {
         return false; /* with `partial`, fields are meant to be missing */

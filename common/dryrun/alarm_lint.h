@@ -7,9 +7,10 @@
 #define DRYRUN_ALARM_LINT_H
 
 #include "common/dryrun/simulator.h"
+#include "filter/base/note.h"
 
 /* Call this right after simulator_publish, with the content of that message. Returns whether it has found such an
  * alarm. Then it writes at most one sentence. */
-bool alarm_lint(const struct simulator *simulator, struct sf_message *message, sf_write_fn *write, void *user);
+bool alarm_lint(const struct simulator *simulator, struct sf_message *message, sf_note_fn *write, void *user);
 
 #endif

@@ -2,8 +2,6 @@
 #include "common/dryrun/format_lint.h"
 #include "filter/host_explain.h"
 
-#include <stdio.h>
-
 static bool is_for_sparkplug(const char *topic_filter) {
     const char *start = strstr(topic_filter, "spBv1.0/");
     return start == NULL ? strcmp(topic_filter, "#") == 0 : strstr(start, "/STATE/") == NULL;
@@ -26,32 +24,31 @@ static bool reads_fields(const struct sf_filter *filter) {
     return reads;
 }
 
-static void note_no_format(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+static void note_no_format(const char *topic_filter, const struct sf_filter *filter, sf_note_fn *write, void *user) {
     enum { LONGEST_MOUNT_POINT = 200 };
     const char *start = strstr(topic_filter, "spBv1.0/");
-    char note[LONGEST_MOUNT_POINT + 200];
     if (start != NULL && start - topic_filter <= LONGEST_MOUNT_POINT && reads_fields(filter)) {
-        snprintf(note, sizeof note,
-                 "Sparkplug messages have no fields until the operator adds {\"topic\": \"%.*sspBv1.0/#\", "
-                 "\"format\": \"sparkplug\"} to \"formats\" in the config_file",
-                 (int)(start - topic_filter), topic_filter);
-        write(user, note, strlen(note));
+        const struct sf_sentence note =
+            sf_sentence("Sparkplug messages have no fields until the operator adds {\"topic\": \"%.*sspBv1.0/#\", "
+                        "\"format\": \"sparkplug\"} to \"formats\" in the config_file",
+                        (int)(start - topic_filter), topic_filter);
+        write(user, &(struct sf_note){note.text});
     }
 }
 
-void format_lint_alarm(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+void format_lint_alarm(const char *topic_filter, const struct sf_filter *filter, sf_note_fn *write, void *user) {
     static const char apart[] =
         "Sparkplug metrics come in separate messages, so becomes with an AND of two misses most "
         "alarms. Write becomes&partial, and of get: use only get:.";
     const struct sf_delivery *options = sf_filter_delivery(filter);
     if (options != NULL && !options->keeps_results && strstr(topic_filter, "BIRTH/") == NULL &&
         sf_comparisons_join_fields(filter, ".metrics.")) {
-        write(user, apart, strlen(apart));
+        write(user, &(struct sf_note){apart});
     }
 }
 
 void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
-                 sf_write_fn *write, void *user) {
+                 sf_note_fn *write, void *user) {
     static const char host[] =
         "never filter a Sparkplug host, or a bridge to one: it needs every birth, death and seq. "
         "Other clients can add get:. to receive JSON";
@@ -68,23 +65,23 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
     }
     const struct sf_delivery *options = sf_filter_delivery(filter);
     if (options == NULL || sf_delivery_n(options, SF_LIST_GET) == 0) {
-        write(user, host, strlen(host));
+        write(user, &(struct sf_note){host});
     }
     if (sf_filter_has_aggregates(filter)) {
-        write(user, no_results, strlen(no_results));
+        write(user, &(struct sf_note){no_results});
     } else if (options != NULL && options->every_s > 0 && !options->has_partial && !gets_one_metric(filter, options)) {
-        write(user, every, strlen(every));
+        write(user, &(struct sf_note){every});
     }
     format_lint_alarm(topic_filter, filter, write, user);
 }
 
-void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_note_fn *write, void *user) {
     static const char apart[] = "plugin_opt_per_topic true keeps Sparkplug births and data apart, so a birth resets no "
                                 "alarm, and silent: reports healthy devices. plugin_opt_per_topic device joins them; "
                                 "see docs/how-to/sparkplug.md";
     const bool has_one_type = strstr(topic_filter, "DATA/") != NULL || strstr(topic_filter, "BIRTH/") != NULL ||
                               strstr(topic_filter, "DEATH/") != NULL || strstr(topic_filter, "CMD/") != NULL;
     if (is_for_sparkplug(topic_filter) && !has_one_type && !sf_filter_delivery(filter)->is_per_topic) {
-        write(user, apart, strlen(apart));
+        write(user, &(struct sf_note){apart});
     }
 }

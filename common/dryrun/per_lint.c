@@ -4,10 +4,6 @@
 #include "filter/base/error.h"
 #include "filter/host_explain.h"
 
-#include <stdio.h>
-
-enum { MEANT_BYTES = 400, NOTE_BYTES = MEANT_BYTES + sizeof(struct sf_shown) + 100 };
-
 /* The slot of the field that has this bit in a set. SF_NO_SLOT: there is none. */
 static uint32_t field_at(const struct sf_delivery *options, size_t bit) {
     const size_t n_per = sf_delivery_n(options, SF_LIST_PER);
@@ -44,22 +40,24 @@ bool per_lint_lacks_per(const struct sf_filter *filter, uint8_t found) {
            (size_t)__builtin_ctz(~(unsigned)found) < sf_delivery_n(sf_filter_delivery(filter), SF_LIST_PER);
 }
 
-static void keep_meant(void *meant, const char *text, size_t bytes) {
-    snprintf(meant, MEANT_BYTES, ": %.*s", (int)bytes, text);
+/* `effect` says what the option cannot do without `field`. `meant` is the note on a similar field, or empty. */
+static void write_note(const struct sf_filter *filter, uint32_t field, const char *effect, const char *meant,
+                       sf_note_fn *write, void *user) {
+    const struct sf_shown name = sf_show(sf_filter_field_name(filter, field, &(bool){false}));
+    write(user,
+          &(struct sf_note){SF_FORMAT("no message so far has %s, so %s", name.text, effect), meant, .joint = ": "});
 }
 
 static bool write_except(const struct sf_filter *filter, uint8_t found, struct sf_message *message,
-                         struct sf_text payload, sf_write_fn *write, void *user) {
+                         struct sf_text payload, sf_note_fn *write, void *user) {
     for (size_t i = 0; i < PER_LINT_FIELDS; i++) {
         const uint32_t field = (found >> i & 1) == 0 ? field_at(sf_filter_delivery(filter), i) : SF_NO_SLOT;
-        char meant[MEANT_BYTES] = "", note[NOTE_BYTES];
+        struct sf_sentence meant = {""};
         if (field != SF_NO_SLOT) {
-            sf_filter_write_deeper(filter, message, payload, field, keep_meant, meant);
+            sf_filter_write_deeper(filter, message, payload, field, sf_note_keep, &meant);
         }
-        if (meant[0] != '\0') {
-            snprintf(note, sizeof note, "no message so far has %s, so except: ignores nothing by that name%s",
-                     sf_show(sf_filter_field_name(filter, field, &(bool){false})).text, meant);
-            write(user, note, strlen(note));
+        if (meant.text[0] != '\0') {
+            write_note(filter, field, "except: ignores nothing by that name", meant.text, write, user);
             return true;
         }
     }
@@ -67,16 +65,14 @@ static bool write_except(const struct sf_filter *filter, uint8_t found, struct s
 }
 
 bool per_lint_write(const struct sf_filter *filter, uint8_t found, struct sf_message *message, struct sf_text payload,
-                    struct property_names names, sf_write_fn *write, void *user) {
+                    struct property_names names, sf_note_fn *write, void *user) {
     if (!per_lint_lacks_per(filter, found)) {
         return write_except(filter, found, message, payload, write, user);
     }
     const uint32_t field = field_at(sf_filter_delivery(filter), (size_t)__builtin_ctz(~(unsigned)found));
-    char meant[MEANT_BYTES] = "", note[NOTE_BYTES];
-    property_lint_field(filter, message, field, names, keep_meant, meant);
-    sf_filter_write_meant(filter, message, payload, field, keep_meant, meant);
-    snprintf(note, sizeof note, "no message so far has %s, so per: cannot tell devices apart by it%s",
-             sf_show(sf_filter_field_name(filter, field, &(bool){false})).text, meant);
-    write(user, note, strlen(note));
-    return meant[0] != '\0';
+    struct sf_sentence meant = {""};
+    property_lint_field(filter, message, field, names, sf_note_keep, &meant);
+    sf_filter_write_meant(filter, message, payload, field, sf_note_keep, &meant);
+    write_note(filter, field, "per: cannot tell devices apart by it", meant.text, write, user);
+    return meant.text[0] != '\0';
 }

@@ -26,6 +26,6 @@ bool per_lint_lacks_per(const struct sf_filter *filter, uint8_t found);
 /* Write a note on the first field that is not in `found`, and deserves one. Returns whether it names what `message` has
  * instead. */
 bool per_lint_write(const struct sf_filter *filter, uint8_t found, struct sf_message *message, struct sf_text payload,
-                    struct property_names names, sf_write_fn *write, void *user);
+                    struct property_names names, sf_note_fn *write, void *user);
 
 #endif

@@ -7,6 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#define WRITTEN_WITHOUT "the message has the User Property %s, which is written without "
+#define LACKS_PROPERTY  "the message has no User Property %s"
+
 enum { NAME_BYTES = 200 };
 enum { MAX_PREFIXES = 8, MAX_SEARCHES = 16 }; /* of a filter; each reads all properties */
 
@@ -36,7 +39,7 @@ static bool lacks(struct sf_message *message, uint32_t field) {
 }
 
 void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *message, struct property_names names,
-                            sf_write_fn *write, void *user) {
+                            sf_note_fn *write, void *user) {
     uint32_t field;
     for (size_t i = 0, n = 0; n < MAX_PREFIXES && (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
         bool is_property;
@@ -44,13 +47,12 @@ void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *m
         if (!is_property || !sf_text_has(written, '.') || written.bytes >= NAME_BYTES || !lacks(message, field)) {
             continue;
         }
-        char name[NAME_BYTES], found[NAME_BYTES], note[2 * NAME_BYTES + 100];
+        char name[NAME_BYTES], found[NAME_BYTES];
         snprintf(name, sizeof name, "%.*s", (int)written.bytes, written.data);
         for (const char *dot = strchr(name, '.'); dot && n++ < MAX_PREFIXES; dot = strchr(dot + 1, '.')) {
             if (find(names, dot + 1, found)) {
-                snprintf(note, sizeof note, "the message has the User Property %s, which is written without \"%.*s\"",
-                         found, (int)(dot + 1 - name), name);
-                write(user, note, strlen(note));
+                write(user,
+                      &(struct sf_note){SF_FORMAT(WRITTEN_WITHOUT "\"%.*s\"", found, (int)(dot + 1 - name), name)});
                 break;
             }
         }
@@ -63,30 +65,27 @@ static bool has_attribute(struct sf_message *message, struct property_names name
 }
 
 void property_lint_field(const struct sf_filter *filter, struct sf_message *message, uint32_t field,
-                         struct property_names names, sf_write_fn *write, void *user) {
+                         struct property_names names, sf_note_fn *write, void *user) {
     bool is_property;
     const struct sf_text written = sf_filter_field_name(filter, field, &is_property);
     if (written.bytes >= NAME_BYTES) {
         return;
     }
     const char *attribute = is_property ? sf_foreign_attribute(written) : NULL;
-    char name[NAME_BYTES], found[NAME_BYTES], note[2 * NAME_BYTES + 100];
+    char name[NAME_BYTES], found[NAME_BYTES];
     snprintf(name, sizeof name, "%.*s", (int)written.bytes, written.data);
     if (!is_property && name[0] == '.' && find(names, name + 1, found)) {
-        snprintf(note, sizeof note, "the message has the User Property %s, which is written without the dot", found);
+        write(user, &(struct sf_note){SF_FORMAT(WRITTEN_WITHOUT "the dot", found)});
     } else if (is_property && find(names, name, found)) {
-        snprintf(note, sizeof note, "the message has no User Property %s; it has %s", name, found);
+        write(user, &(struct sf_note){SF_FORMAT(LACKS_PROPERTY, name), SF_FORMAT("it has %s", found)});
     } else if (attribute != NULL && has_attribute(message, names, attribute)) {
-        snprintf(note, sizeof note, "the message has no User Property %s; the %s of the message itself is %s", name,
-                 attribute + 1, attribute);
-    } else {
-        return;
+        write(user, &(struct sf_note){SF_FORMAT(LACKS_PROPERTY, name),
+                                      SF_FORMAT("the %s of the message itself is %s", attribute + 1, attribute)});
     }
-    write(user, note, strlen(note));
 }
 
 void property_lint(const struct sf_filter *filter, struct sf_message *message, struct property_names names,
-                   sf_write_fn *write, void *user) {
+                   sf_note_fn *write, void *user) {
     const struct sf_delivery *options = sf_filter_delivery(filter);
     const size_t n_of_options = options == NULL ? 0 : options->starts[SF_LIST_EXCEPT];
     uint32_t searched[MAX_SEARCHES]; /* options and conditions can name the same field */

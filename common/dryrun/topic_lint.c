@@ -26,18 +26,18 @@ static bool has_escaped_wildcard(struct sf_text entry) {
 }
 
 /* Some publishers use topics with a slash at an end, so only `all` notes that. */
-static void note_topic(const char *topic, bool all, sf_write_fn *write, void *user) {
+static void note_topic(const char *topic, bool all, sf_note_fn *write, void *user) {
     static const char unseen[] = "its topic has a blank at an end, or a character that cannot be seen";
     static const char slash[] =
         "its topic begins or ends with a /, which is right only if the publisher's topics do too";
     const size_t bytes = strlen(topic);
     char *clean = topic_clean(topic);
     if (clean != NULL && clean[0] != '\0' && strcmp(clean, topic) != 0) {
-        write(user, unseen, strlen(unseen));
+        write(user, &(struct sf_note){unseen});
     }
     free(clean);
     if (all && bytes > 1 && (topic[0] == '/' || topic[bytes - 1] == '/')) {
-        write(user, slash, strlen(slash));
+        write(user, &(struct sf_note){slash});
     }
 }
 
@@ -48,23 +48,23 @@ static bool is_visible_ascii(const char *text) {
     return *text == '\0';
 }
 
-void topic_lint(const char *entry, bool all, sf_write_fn *write, void *user) {
+void topic_lint(const char *entry, bool all, sf_note_fn *write, void *user) {
     static const char escaped[] = "a filter begins with a ?, and %3F is an ordinary part of the topic";
     static const char literal[] = "a topic after the filter has no escapes, so write # for %23, and + for %2B";
     const struct sf_text sent = sf_text_of(entry);
     if (strchr(entry, '?') == NULL) {
         if (strstr(entry, "%3F") != NULL) {
-            write(user, escaped, strlen(escaped));
+            write(user, &(struct sf_note){escaped});
         }
         return;
     }
     if (sf_subscription_seems_cut(sent)) {
         const char *advice = sf_subscription_cut_advice(sent);
-        write(user, advice, strlen(advice));
+        write(user, &(struct sf_note){advice});
         return;
     }
     if (has_escaped_wildcard(sent)) {
-        write(user, literal, strlen(literal));
+        write(user, &(struct sf_note){literal});
     }
     if (!all && is_visible_ascii(entry)) {
         return;

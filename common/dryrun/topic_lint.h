@@ -6,12 +6,13 @@
 #ifndef DRYRUN_TOPIC_LINT_H
 #define DRYRUN_TOPIC_LINT_H
 
+#include "filter/base/note.h"
 #include "filter/subfilter.h"
 
 #include <stdbool.h>
 
 /* Write a sentence for each probable mistake. `entry`: the subscription as a client sends it. `all`: also those that may well be right,
  * because some publishers use topics that begin or end with a slash. */
-void topic_lint(const char *entry, bool all, sf_write_fn *write, void *user);
+void topic_lint(const char *entry, bool all, sf_note_fn *write, void *user);
 
 #endif

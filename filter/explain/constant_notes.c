@@ -3,7 +3,7 @@
  * The note on a name in single quotes, as in 'data-class' <> 'secret'. Such a condition reads nothing. */
 #include "filter/explain/notes.h"
 
-#define IS_CONSTANT "'%s' is a string, so its condition is always true or always false; "
+#define IS_CONSTANT "'%s' is a string, so its condition is always true or always false"
 
 static bool begins_like_field(struct sf_text text) {
     return text.bytes > 0 && strchr(".[$", text.data[0]) != NULL;
@@ -43,13 +43,15 @@ static void note_quoted_name(struct sf_arena *arena, struct sf_text name, bool i
         field = sf_field_of_property(name);
     } else if (!begins_like_field(name) || !(sf_field_find_attribute(name, is_rule, &field) ||
                                              sf_notes_parse_key(arena, name, &field))) {
-        sf_note(notes, IS_CONSTANT "a name has no single quotes", sf_show(name).text);
+        SF_NOTE(notes, SF_FORMAT(IS_CONSTANT, sf_show(name).text), "a name has no single quotes");
         return;
     }
     const struct sf_shown meant = sf_notes_show_field(arena, SF_DIALECT_SQL, false, &field);
-    sf_note(notes, IS_CONSTANT "as a name, it is written %s%s%s", sf_show(name).text, meant.text,
-            is_word ? "; a field of the payload has a dot in front" : "",
-            is_rule && strchr(meant.text, '"') != NULL ? "; in a JSON file, \" is \\\"" : "");
+    SF_NOTE(notes, SF_FORMAT(IS_CONSTANT, sf_show(name).text),
+            SF_FORMAT("as a name, it is written %s%s%s", meant.text,
+                      is_word ? "; a field of the payload has a dot in front" : "",
+                      is_rule && strchr(meant.text, '"') != NULL ? "; in a JSON file, \" is \\\""
+                                                                 : ""));
 }
 
 bool sf_notes_on_constants(struct sf_arena *arena, const struct sf_node *root, bool is_rule,

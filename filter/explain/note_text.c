@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * What all notes use: writing a note, and turning a field into text and back. */
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,14 +12,14 @@
 #include "filter/parse/lexer.h"
 #include "filter/parse/parse.h"
 
-void sf_note(const struct sf_notes *notes, const char *format, ...) {
-    char text[SF_NOTE_BYTES];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
-    sf_foreign_fit_dots(text, notes->filter);
-    notes->write(notes->user, text, strlen(text));
+void sf_notes_add(const struct sf_notes *notes, struct sf_note note) {
+    struct sf_sentence reason = sf_sentence("%s", note.reason);
+    struct sf_sentence proposal = sf_sentence("%s", note.proposal == NULL ? "" : note.proposal);
+    sf_foreign_fit_dots(reason.text, notes->filter);
+    sf_foreign_fit_dots(proposal.text, notes->filter);
+    note.reason = reason.text;
+    note.proposal = proposal.text;
+    notes->write(notes->user, &note);
 }
 
 struct sf_shown sf_notes_show_field(struct sf_arena *arena, enum sf_dialect dialect,

@@ -31,14 +31,15 @@ uint32_t sf_filter_find_ambiguous(const struct sf_filter *filter, struct sf_mess
 }
 
 bool sf_filter_write_selector_note(const struct sf_filter *filter, struct sf_message *message,
-                                   sf_write_fn *write, void *user) {
+                                   sf_note_fn *write, void *user) {
     const uint32_t slot = sf_filter_find_ambiguous(filter, message, &(size_t){0});
     if (slot == SF_NO_FIELD) {
         return false;
     }
-    sf_note(&(struct sf_notes){write, user},
-            "several elements fit %s, and only the last one counts. To test each element of a "
-            "list, use ANY, as in sql:" SF_ANY_EXAMPLE,
-            sf_show(sf_fields_at(&filter->schema->fields, slot).name).text);
+    const struct sf_shown name = sf_show(sf_fields_at(&filter->schema->fields, slot).name);
+    write(user, &(struct sf_note){
+                    SF_FORMAT("several elements fit %s, and only the last one counts", name.text),
+                    "To test each element of a list, use ANY, as in sql:" SF_ANY_EXAMPLE,
+                    SF_NOTE_SQL_EXAMPLE, .joint = ". "});
     return true;
 }

@@ -16,6 +16,7 @@
  *     message   onSubscribe      true for the retained messages of a new subscription
  *     answer    more             true if further results come with the next command
  *               hint             the field that was probably meant, while no message has matched
+ *               missing          as in testFilter, for the hint
  *     result    state            a message that "waits" is reported again once it is "delivered" or "held back"
  *               unknown          true if it is held back as unreadable, and would count in messages/unknown
  *               deliveryReason   why delivery options deliver it. This names only values that the replay was sent

@@ -4,6 +4,7 @@
 #ifndef PLUGIN_NOTE_WRITER_H
 #define PLUGIN_NOTE_WRITER_H
 
+#include "filter/base/note.h"
 #include "plugin/report/note_queue.h"
 
 #include <stddef.h>
@@ -27,10 +28,7 @@ struct note_writer note_writer_open(struct note_queue *queue, const struct subsc
 void note_writer_close(struct note_writer *writer);
 
 /* Add a note. This is the callback for functions that write notes: `user` is a struct note_writer. */
-void note_writer_add(void *user, const char *text, size_t bytes);
-
-/* The same for notes that may advise a filter. It is written so that it can replace the one in the entry. */
-void note_writer_advise(void *user, const char *text, size_t bytes);
+void note_writer_add(void *user, const struct sf_note *note);
 
 __attribute__((format(printf, 2, 3))) void note_writer_printf(struct note_writer *writer, const char *format, ...);
 

@@ -3,10 +3,9 @@
 
 #include "filter/host.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
-enum { NOTE_BYTES = 320, MAX_LEVELS = 256 /* the broker refuses topic filters with more */ };
+enum { MAX_LEVELS = 256 /* the broker refuses topic filters with more */ };
 
 /* Where a topic filter has its wildcards. */
 struct wildcards {
@@ -42,7 +41,7 @@ static bool can_differ(const struct wildcards *wildcards, long index) {
     return level >= 0 && level < MAX_LEVELS && wildcards->is_plus[level];
 }
 
-void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, bool is_per_topic, sf_write_fn *write,
+void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, bool is_per_topic, sf_note_fn *write,
                      void *user) {
     static const char start[] = "$topic[";
     static const char cancelled[] =
@@ -66,15 +65,14 @@ void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, b
     if (n_named == 0 || options->is_per_topic || !joins_topics) {
         return;
     }
-    char note[NOTE_BYTES];
     if (is_per_topic) {
-        write(user, cancelled, strlen(cancelled));
+        write(user, &(struct sf_note){cancelled});
     } else if (n_differing == 0) {
-        snprintf(note, sizeof note,
-                 "$topic[%ld] is the same for all these topics, so they count as one device. For one device, that is "
-                 "right. For several, name the level that has the device; a mount_point counts too. The first that "
-                 "differs is $topic[%d]",
-                 index, wildcards.first);
-        write(user, note, strlen(note));
+        const struct sf_sentence note = sf_sentence(
+            "$topic[%ld] is the same for all these topics, so they count as one device. For one device, that is "
+            "right. For several, name the level that has the device; a mount_point counts too. The first that "
+            "differs is $topic[%d]",
+            index, wildcards.first);
+        write(user, &(struct sf_note){note.text});
     }
 }
