@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Takes the steps of docs/how-to/workers.md with examples/worker/worker.js. The broker has both blocks of docs/guide/operations.md,
+"""Takes the steps of docs/how-to/workers.md with examples/worker/worker.js, and the rollout also with Paho. The broker has both blocks of docs/guide/operations.md,
 with other paths and listeners, and without logins."""
 
 import json
@@ -8,6 +8,11 @@ import re
 import shlex
 import signal
 import subprocess
+import sys
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import manual
 import mqtt
@@ -17,7 +22,7 @@ from cases import to_close
 from connection import PATIENCE_S, Connection
 from production import PATH, PLUGIN, RECOMMENDED
 from stage import Log, Process, new_folder, new_port
-from worker import CHANGE, END_SESSION, LEAVE, MODULES, PROGRAM, STARTS, Worker
+from worker import CHANGE, END_SESSION, LEAVE, MODULES, PROGRAM, ROLL_BACK, STARTS, Worker
 
 BAD_JOB = '{"amount":666}'
 THROWING = PROGRAM.replace('console.log(job)', f"if (job === '{BAD_JOB}') throw new Error('bad job'); console.log(job)")
@@ -40,14 +45,14 @@ WITH_LOGIN = THROWING.replace('port: 11883', "port: 11883, username: 'w1', passw
 class Site(Process):
     """The broker, a publisher, and the jobs that all workers have printed."""
 
-    def __init__(self, more_lines=''):
+    def __init__(self, more_lines='', configuration=RECOMMENDED):
         self.folder, self.port, self.log, self.done = new_folder(), new_port(), Log(), Log()
-        self.n_orders, self.more_lines = 0, more_lines
+        self.n_orders, self.more_lines, self.configuration = 0, more_lines, configuration
         (self.folder / 'subscription-filter-settings.json').write_text('{}')
         self.start()
 
     def start(self):
-        lines = re.sub(r'/usr/\S+', PLUGIN, RECOMMENDED.replace('/var/lib/mosquitto', str(self.folder)))
+        lines = re.sub(r'/usr/\S+', PLUGIN, self.configuration.replace('/var/lib/mosquitto', str(self.folder)))
         lines = re.sub('(?m)^(listener|allow_anonymous|password_file|acl_file) .*', '', lines)
         lines += f'allow_anonymous true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
         broker = Mosquitto(self.folder, lines + self.more_lines)
@@ -131,29 +136,129 @@ def test_300_jobs_with_a_dead_worker_new_names_a_restart_and_a_bad_job(site):
     assert len(jobs | queued | {BAD_JOB}) == 300
 
 
-def test_three_workers_share_300_jobs_through_a_restart_and_a_changed_filter(site):
+def test_three_workers_share_the_jobs_through_a_restart(site):
     workers = [Worker(site, command) for command in STARTS]
     jobs = site.order(150)
     site.restart()
-    jobs |= site.order(30)
-    site.await_only(jobs)
+    site.await_only(jobs | site.order(30))
     assert min(len(worker.jobs) for worker in workers) >= 30
 
-    for worker in workers:
-        worker.stop()
-        jobs |= site.order(30)
-        Worker(site, CHANGE.replace('w1', worker.process.args[2]))
-    jobs |= site.order(30, amount=70)
-    site.await_only(jobs)
-    assert (len(jobs), site.n_orders) == (300, 900)
+
+# The filters of a rollout, as the page writes them, and the amounts that each wants.
+FIRST_FILTER, NEW_FILTER, ANY_JOB = (shlex.split(command)[-1] for command in (STARTS[0], CHANGE, ROLL_BACK))
+AMOUNTS = {10, 70, 500}
+WANTED = {None: AMOUNTS, FIRST_FILTER: {500}, NEW_FILTER: {70, 500}, ANY_JOB: AMOUNTS}
 
 
-def test_a_job_runs_twice_while_the_filters_differ(site):
+def with_node(_site, name, expression):
+    return shlex.join(['node', 'worker.js', name, expression or 'sql:TRUE'])  # in a share group, that is no filter
+
+
+def with_paho(site, name, expression):
+    program = str(Path(__file__).with_name('programs') / 'paho_worker.py')
+    return shlex.join([sys.executable, program, str(site.port), name, *filter(None, [expression])])
+
+
+class Rollout:
+    """Three workers, which begin without a filter, and a shop that never pauses."""
+
+    def __init__(self, site, command):
+        self.site, self.command = site, command
+        self.filters = {name: [None] for name in ('w1', 'w2', 'w3')}  # while a worker changes, it has one of two
+        self.workers = {name: [Worker(site, command(site, name, None))] for name in self.filters}
+        self.due, self.allowed = set(), set()
+        self.lock, self.is_over = threading.Lock(), threading.Event()
+        to_close.append(self.is_over.set)
+        self.shop = ThreadPoolExecutor().submit(self.keep_ordering)
+
+    def order(self):
+        """Call this with the lock."""
+        wishes = [[WANTED[each] for each in filters] for filters in self.filters.values()]
+        for amount in AMOUNTS:
+            self.site.n_orders += 1
+            job = json.dumps({'id': self.site.n_orders, 'amount': amount})
+            self.site.publish(job)
+            if any(all(amount in wanted for wanted in wish) for wish in wishes):
+                self.due.add(job + '\n')
+            if any(amount in wanted for wish in wishes for wanted in wish):
+                self.allowed.add(job + '\n')
+
+    def keep_ordering(self):
+        while not self.is_over.wait(0.02):
+            with self.lock:
+                self.order()
+
+    def change(self, name, expression):
+        """Restart a worker, and let it do some jobs beside the others."""
+        with self.lock:
+            self.filters[name].append(expression)
+            self.order()
+        self.workers[name][-1].stop()
+        worker = Worker(self.site, self.command(self.site, name, expression))
+        self.workers[name].append(worker)
+        with self.lock:
+            self.filters[name] = [expression]
+            for _ in range(10):
+                self.order()
+        with self.site.done.changed:
+            assert self.site.done.changed.wait_for(lambda: worker.jobs, PATIENCE_S)
+
+    def restart_broker(self):
+        with self.lock:
+            self.site.restart()
+            self.order()  # before the workers are back
+
+    def end(self):
+        """Returns the jobs of each worker, with those that are left in its queue."""
+        self.is_over.set()
+        self.shop.result()
+        with self.site.done.changed:
+            self.site.done.changed.wait_for(lambda: self.due <= set(self.site.done.lines), PATIENCE_S / 4)
+        return [self.jobs_of(name) for name in self.workers]
+
+    def jobs_of(self, name):
+        self.workers[name][-1].stop()
+        heir = self.site.connect(name)
+        heir.ping()
+        jobs = {message.payload.decode() + '\n' for message in heir.inbox}
+        for worker in self.workers[name]:
+            worker.job_reader.join()
+            jobs |= worker.jobs
+        return jobs
+
+
+@pytest.mark.parametrize('command', [with_node, with_paho])
+def test_a_filter_is_adopted_changed_and_rolled_back_under_traffic(site, command):
+    rollout = Rollout(site, command)
+    for expression in FIRST_FILTER, NEW_FILTER, FIRST_FILTER, ANY_JOB:
+        for name in 'w1', 'w2', 'w3':
+            rollout.change(name, expression)
+            if (expression, name) in [(NEW_FILTER, 'w1'), (ANY_JOB, 'w3')]:
+                rollout.restart_broker()
+    runs = Counter(job for jobs in rollout.end() for job in jobs)  # QoS 1 may repeat a job on one worker
+    assert rollout.due - set(site.done.lines) == set()
+    assert set(site.done.lines) - rollout.allowed == set()
+    assert [job for job, n in runs.items() if n > 1] == []
+
+
+def test_a_stopped_worker_has_the_only_copy_of_jobs_that_only_its_old_filter_wants(site):
+    Worker(site, CHANGE).stop()
+    site.log.await_line('Client w1 ')
+    Worker(site, STARTS[1])
+    small, large = site.order(10, amount=70), site.order(10)
+    site.await_only(large)
+    late = Worker(site, STARTS[0])
+    site.await_only(small | large)
+    assert late.jobs == small
+
+
+def test_without_per_name_a_job_runs_twice_while_the_filters_differ():
+    site = Site(configuration=RECOMMENDED.replace('per_name', 'per_filter'))
     Worker(site, STARTS[1])
     Worker(site, CHANGE)
     site.run(manual.example('workers-publish'))
     site.done.await_line('{"amount":500}', times=2)
-    site.log.await_line('docs/how-to/workers.md')
+    site.log.await_line('a job can run twice')
 
 
 def test_a_narrower_filter_keeps_the_queue(site):

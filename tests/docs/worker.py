@@ -14,6 +14,7 @@ MODULES = ROOT / '.deps/mqttjs/node_modules'
 PROGRAM = (ROOT / 'examples/worker/worker.js').read_text()
 STARTS = manual.example('workers-start').splitlines()
 CHANGE = manual.example('workers-change')
+ROLL_BACK = manual.example('workers-roll-back')
 LEAVE, END_SESSION = manual.examples('workers-remove')
 
 skip_without('node')
@@ -36,7 +37,7 @@ class Worker(Process):
             text=True,
         )
         self.watch(process, process.stderr)
-        site.done.follow(self.read_jobs())
+        self.job_reader = site.done.follow(self.read_jobs())
         self.log.await_line(answer)
 
     def read_jobs(self):
