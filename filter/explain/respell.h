@@ -10,6 +10,7 @@
 
 struct sf_respelling {
     struct sf_text text; /* in the arena; it may be invalid. Empty: there is none */
+    const char *reason;  /* for a text that stays in its dialect */
     bool turns_to_sql;
     bool has_or;
     bool has_number;

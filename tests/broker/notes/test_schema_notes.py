@@ -84,7 +84,7 @@ WRONG = {
     '[0].on=true':                      't.M is not a list',
     '.list[id:1].x=1':                  'which has no fields',
     '.extra.boxed.value=1':             'which has no fields',
-    '.at.seconds>1':                    'a valid Timestamp is read as text, without fields; in sql:, AGE and EPOCH give seconds',
+    '.at.seconds>1':                    'a valid Timestamp is read as text, without fields; in SQL, AGE and EPOCH give seconds',
     '.took.seconds>1':                  'a valid Duration is read as a number of seconds, without fields',
     '.at>1800000000':                   'AGE and EPOCH give seconds',
     '.at=1800000000':                   'AGE and EPOCH give seconds',
