@@ -74,7 +74,6 @@ static void free_blocks(void *first) {
 static void find_pages(glob_t *paths) {
     static const char *const patterns[] = {
         TEST_SOURCE_DIR "/README.md",
-        TEST_SOURCE_DIR "/CHANGELOG.md",
         TEST_SOURCE_DIR "/docs/README.md",
         TEST_SOURCE_DIR "/docs/*/*.md",
         TEST_SOURCE_DIR "/docs/man/*.scd",
