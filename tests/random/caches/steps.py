@@ -9,6 +9,11 @@ from proto_wire import f
 
 MAX_PAYLOAD_BYTES = 4096
 CLIENTS = ['c0', 'c1', 'c2', 'c3']
+# A throttle's copy with QoS 0 is in doubt while its client is offline. If a subscription overlaps with that one, the
+# broker's reuse of addresses can decide whether the copy is repeated, and two runs of one build would differ. So a
+# client that goes offline has no filter that remembers (c0), or only its first subscriptions (c3).
+GOING_OFFLINE = ['c0', 'c3']
+SUBSCRIBING = ['c0', 'c1', 'c2']
 
 SCHEMA = '''
 syntax = "proto2"; package t;
@@ -145,7 +150,7 @@ class History:
 
     def subscribe(self):
         r = self.r
-        client, topic_filter = r.choice(CLIENTS), r.choice(TOPIC_FILTERS)
+        client, topic_filter = r.choice(SUBSCRIBING), r.choice(TOPIC_FILTERS)
         group = f'$share/{client}/' * (r.random() < 0.12)
         text = spell(r, topic_filter, self.filter_for(client)) if r.random() < 0.85 else topic_filter
         return 'subscribe', client, group + text, r.choice([0, 1, 1, 9])
@@ -166,7 +171,7 @@ class History:
             (60, lambda: ('publish', [self.message() for _ in range(r.choice([1, 1, 2, 4]))])),
             (13, self.subscribe),
             (6, self.configure),
-            (6, lambda: ('toggle', client)),
+            (6, lambda: ('toggle', r.choice(GOING_OFFLINE))),
             (6, lambda: ('wait', r.choice([300, 1100, 3000, 6000]))),
             (4, lambda: ('unsubscribe', client, r.choice(TOPIC_FILTERS))),
             (2, lambda: ('kick', r.choice([client, 'c0']), r.choice(TOPIC_FILTERS))),
