@@ -215,10 +215,16 @@ test_the_newest_release_is_the_highest_tag() {
     expect "$(cat source/tag)" v2.1.10
 }
 
+# Print the maintainer script $1 of our package, with its folders below the current one.
+script_for_here() {
+    sed "s|/etc/mosquitto|$PWD/etc|g; s|/var/lib|$PWD&|g; s|/usr/share/mosquitto-subscription-filter/|'$root/debian/'|" \
+        "$root/debian/mosquitto-subscription-filter.$1"
+}
+
 # Print what our package says when it is installed beside version $1 of Debian's mosquitto, over its own version $2.
 installing() {
     stand_in dpkg-query <<< "printf $1"
-    sed "s|/etc/mosquitto|$PWD/etc|g" "$root/debian/mosquitto-subscription-filter.postinst" | PATH=$PWD/bin:$PATH sh -s configure "${2:-}"
+    script_for_here postinst | PATH=$PWD/bin:$PATH sh -s configure "${2:-}"
 }
 
 test_apt_names_the_hole_and_the_listeners() {
@@ -235,15 +241,55 @@ test_apt_names_the_hole_and_the_listeners() {
 test_apt_asks_for_the_link_until_it_is_there() {
     command -v dpkg || skip 'not installed: dpkg'
     mkdir -p etc/conf.d
-    cp "$root/debian/00-subscription-filter.conf" etc/00-subscription-filter.conf
     installing 2.1.4 | grep '^    ln -s ' | sh
     expect "$(installing 2.1.4)" ''
     installing 2.1.4 1.2.0 | grep 'still uses version 1.2.0'
 }
 
-# If the file differed from that of 1.3.0, dpkg would stop the upgrade and ask whether to replace the operator's settings.
-test_the_settings_file_of_the_package_never_changes() {
-    expect "$(sha256sum < "$root/debian/00-subscription-filter.conf")" '687e402d46122bf18876f3a1eca9d7e5fdc9c597e154a04eb315f4f8465b299a  -'
+# The real dpkg, on the current folder. It cannot get an answer, so a question makes it fail.
+dpkg_here() {
+    mkdir -p database
+    stand_in dpkg-query <<< 'printf 2.1.4'
+    PATH=$PWD/bin:$PATH:/usr/sbin:/sbin dpkg --admindir database --instdir "$PWD" --log /dev/null --force-not-root \
+        --force-script-chrootless "$@" < /dev/null
+}
+
+# Make $1.deb of version $1. Up to 1.17.0 the settings were a conffile, and later versions have today's scripts.
+make_package() {
+    local script
+    mkdir -p -m 755 "$1" "$1/DEBIAN"
+    printf 'Package: filter\nVersion: %s\nArchitecture: all\nMaintainer: a <a@b.invalid>\nDescription: a test\n' "$1" > "$1/DEBIAN/control"
+    if [ "$1" = 1.17.0 ]; then
+        install -D -m 644 /dev/stdin "$1/etc/00-subscription-filter.conf" <<< '# The settings of 1.17.0'
+        echo /etc/00-subscription-filter.conf > "$1/DEBIAN/conffiles"
+    else
+        for script in postinst postrm; do
+            script_for_here $script | install /dev/stdin "$1/DEBIAN/$script"
+        done
+    fi
+    dpkg-deb --root-owner-group --build "$1" "$1.deb"
+}
+
+test_an_upgrade_keeps_the_settings_and_asks_nothing() {
+    local first version settings=etc/00-subscription-filter.conf
+    command -v dpkg || skip 'not installed: dpkg'
+    expect "$(grep -c '^etc/' "$root/debian/mosquitto-subscription-filter.install")" 0
+    for version in 1.17.0 1.18.0 1.19.0; do
+        make_package $version
+    done
+    for first in 1.17.0 1.18.0; do
+        dpkg_here --install $first.deb
+        [ $first = 1.17.0 ] || cmp "$root/debian/00-subscription-filter.conf" $settings
+        echo 'plugin_opt_control true' >> $settings
+        cp $settings edited
+        dpkg_here --install 1.19.0.deb
+        cmp edited $settings
+        dpkg_here --remove filter
+        dpkg_here --install 1.19.0.deb
+        cmp edited $settings
+        dpkg_here --purge filter
+        [ ! -e $settings ]
+    done
 }
 
 test_an_image_warns_if_it_has_such_a_listener() {
