@@ -128,9 +128,7 @@ char *manual_recommended_lines(void) {
     FILE *out = open_memstream(&lines, &bytes);
     REQUIRE(out != NULL, "out of memory");
     print_broker_lines(out, manual_example("operations-configuration"));
-    const struct manual_block *instruction = manual_examples("operations-addition");
-    REQUIRE(instruction->next != NULL, "the addition has no block");
-    print_broker_lines(out, instruction->next->text);
+    print_broker_lines(out, manual_example("operations-addition"));
     fclose(out);
     test_defer(free, lines);
     return lines;

@@ -62,10 +62,8 @@ def code_spans(text: str) -> list[str]:
 
 def recommended_configuration() -> str:
     """Both blocks of docs/guide/operations.md, combined as that page says."""
-    instruction, addition = examples('operations-addition')
-    [removed] = code_spans(instruction)
-    before, after = example('operations-configuration').split(removed + '\n')
-    return before + addition + after
+    plugin_lines, _, broker_lines = example('operations-configuration').partition('\n\n')
+    return f'{plugin_lines}\n{example("operations-addition")}\n{broker_lines}'
 
 
 def recommended_lines() -> str:
