@@ -231,6 +231,16 @@ def test_thousands_and_currencies(payload):
     assert 'bare number' in the_note(site)
 
 
+def test_a_list_of_times_does_not_hide_a_unit_in_another_list():
+    site = Site()
+    site.connect('a', 't?.times[*]>5')
+    site.connect('b', 't?.amps[*]>5')
+    site.publish(b'{"times":[9],"amps":[9]}', *[b'{"times":["12:30","12:45"],"amps":[1,2]}'] * 250)
+    assert notes(site) == []
+    site.publish(b'{"times":["12:30","12:45"],"amps":[1,"7,5 A","7,6 A"]}')
+    assert '.amps[*] has a unit' in the_note(site)
+
+
 def test_right_filters_get_no_note_on_a_unit():
     site = Site()
     right = ['.net=4G', '.net!=5', 'changed:.net', 'changed:.v,.net&by:1', 'spike:.v:5&per:.net', 'becomes&.v>5']
