@@ -488,4 +488,4 @@ def test_the_note_on_a_forgotten_dot_does_not_depend_on_other_clients(other):
     site.publisher.subscribe(other)
     client = site.connect('$SYS/broker/subscription-filter/notes/me', 't/1?count>1', name='me')
     site.publish(f(2, 5))
-    assert b'its payload has .count' in await_payloads(client, 1)[0]
+    assert b'its payload has .count' in await_payloads(client, 2)[1]  # after the tip on a User Property
