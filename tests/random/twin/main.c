@@ -70,6 +70,8 @@ static const struct mix mixes[] = {
     {"prefix-roles", PREFIXES | ROLES | SHARES | SESSIONS},
     {"prefix-turns", PREFIXES | TURNS | DEFAULTS | RETAINED | SHARES | SESSIONS | WILLS},
     {"prefix-replays", PREFIXES | REPLAYS | SESSIONS},
+    {"per-name", PER_NAME | PREFIXES | KICKS | SHARES | SESSIONS | WILLS},
+    {"per-name-turns", PER_NAME | PREFIXES | TURNS | PUBLISHES | SHARES | SESSIONS | WILLS},
 };
 
 /* With these, the count of the index's matches can be 0: the admin may not ask, a restart resets it, or few are indexed. */
@@ -340,6 +342,9 @@ static void print_counts(void) {
             "%8zu  with a prefix, %zu of them beside another subscription to their topic filter",
             run.prefixed, run.colliding);
     }
+    if (has(PER_NAME)) {
+        test_note("%8zu  wanted by several filters of one share name", run.contested);
+    }
     if (run.is_indexed) {
         test_note("%8zu  found by the index", run.index_matches);
     }
@@ -377,6 +382,7 @@ static void reset_counts(void) {
     run.copies = 0;
     run.prefixed = 0;
     run.colliding = 0;
+    run.contested = 0;
     run.index_matches = 0;
     run.published = 0;
 }
@@ -429,6 +435,8 @@ static void check_coverage(void) {
     bool is_whole = run.plugin != NULL && wanted.steps == 0 && wanted.skip == NULL;
     CHECK(!has(PREFIXES) || !is_whole || run.colliding > 0,
           "no copy with a prefix was judged beside another subscription");
+    CHECK(!has(PER_NAME) || !is_whole || run.contested > 0,
+          "no message was wanted by several filters of one share name");
     CHECK(!run.is_indexed || has(MAY_NOT_COUNT) || run.index_matches > 0,
           "the index has found nothing");
 }

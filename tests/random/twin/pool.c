@@ -61,6 +61,7 @@ const struct filter filters[] = {
     {"sql:k =", NULL},
 };
 const unsigned n_filters = N_ROWS(filters) - 1;
+_Static_assert(N_ROWS(filters) <= MAX_FILTERS, "a token counts the copies for each filter");
 
 unsigned pool_filter(void) {
     return !run.has_plugin ? NO_FILTER : 1 + below(n_filters - 1);
@@ -100,7 +101,7 @@ static const char *random_topic(void) {
         "a/b", "a/b", "a/b", "a/b",      "a/b/c",   "a/b/c", "a/c",
         "a/c", "a",   "b",   "$other/x", "a/b?k=1", "/b",    "a//b",
     };
-    return has(CROWD | TURNS) && often(has(CROWD) ? 80 : 40) ? "a/b" : ONE_OF(topics);
+    return has(CROWD | TURNS | PER_NAME) && often(has(CROWD) ? 80 : 40) ? "a/b" : ONE_OF(topics);
 }
 
 const char *pool_topic_filter(int protocol) {
@@ -108,7 +109,7 @@ const char *pool_topic_filter(int protocol) {
         "a/b", "a/b",   "a/b",   "a/+", "a/+",      "a/#",      "a/#",      "#", "#",  "+/b",
         "+/+", "a/b/#", "a/b/c", "a",   "$other/#", "$other/x", "$other/+", "+", "/+", "a//+",
     };
-    if (has(CROWD) && often(80)) {
+    if (has(CROWD | PER_NAME) && often(80)) {
         return with_root("a/b");
     }
     /* In MQTT 3.1.1 what looks like an expression is part of the topic. */
@@ -117,6 +118,9 @@ const char *pool_topic_filter(int protocol) {
 
 const char *pool_group(void) {
     static const char *const groups[] = {"", "", "g", "g", "h"};
+    if (has(PER_NAME) && often(50)) {
+        return "g";
+    }
     return has(SHARES) && (!has(TURNS | PREFIXES) || often(has(PREFIXES) ? 40 : 60))
                ? ONE_OF(groups)
                : "";

@@ -52,13 +52,13 @@ static const struct subscription *find_earlier(const struct subscription *subscr
 }
 
 void choose_prefix(struct subscription *subscription) {
-    const struct subscription *old =
-        allows_several(subscription) ? NULL : find_earlier(subscription);
+    const bool is_free =
+        allows_several(subscription) || (has(PER_NAME) && subscription->group[0] != '\0');
+    const struct subscription *old = is_free ? NULL : find_earlier(subscription);
     if (old == NULL) {
         subscription->has_prefix =
             subscription->filter != NO_FILTER && !subscription->is_default && often(80);
-    } else if (
-        old->has_prefix) { /* in a share group and on a $ topic, the plugin refuses to change the prefix */
+    } else if (old->has_prefix) { /* the plugin may refuse to change it */
         subscription->has_prefix = true;
         subscription->filter = old->filter;
     }

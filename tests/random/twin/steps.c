@@ -335,6 +335,7 @@ void plan_subscription(struct move *move, unsigned id, int retain_handling) {
     if (move->is_in_turn && old != 0 && subscription->group[0] != '\0') {
         subscription->filter =
             run.subscriptions[old].filter; /* leave_other_groups would come too late */
+        subscription->has_prefix &= subscription->filter != NO_FILTER;
     }
     bool adds_filter =
         old != 0 && run.subscriptions[old].filter == NO_FILTER && subscription->filter != NO_FILTER;
