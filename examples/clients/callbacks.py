@@ -3,8 +3,8 @@
 
     pip install paho-mqtt && python3 callbacks.py
 
-If your broker has logins, remove the # before username_pw_set. With Paho 1, as in Debian 12, leave out the first
-argument of Client. When you change a filter, unsubscribe from exactly the old string, or the session keeps both.
+It runs with Paho 1 and 2.1. If your broker has logins, remove the # before username_pw_set. For the tutorial's broker,
+change the port to 11883. When you change a filter, unsubscribe from exactly the old string, or the session keeps both.
 """
 
 from typing import Any
@@ -48,7 +48,7 @@ def on_subscribe(client: mqtt.Client, userdata: None, mid: int, codes: list[Any]
 session = Properties(PacketTypes.CONNECT)
 session.SessionExpiryInterval = 4294967295  # never expires
 
-client = mqtt.Client(mqtt.CallbackAPIVersion.VERSION2, client_id='callbacks', protocol=mqtt.MQTTv5)
+client = mqtt.Client(client_id='callbacks', protocol=mqtt.MQTTv5)
 # client.username_pw_set('user', 'PASSWORD')
 # Add the callbacks before connecting, because a persistent session gets its queued messages at once.
 for subscription, callback in CALLBACKS.items():

@@ -16,8 +16,6 @@ PYTHONS = [sys.executable, ROOT / '.deps/paho/bin/python']
 def start_program(broker, python, changes=(), awaited='Sending SUBACK to callbacks'):
     skip_without(str(python))
     code = (ROOT / 'examples/clients/callbacks.py').read_text()
-    if python == sys.executable:  # it may have Paho 1
-        changes = [*changes, ('mqtt.CallbackAPIVersion.VERSION2, ', '')]
     for old, new in [('1883', str(broker.port)), *changes]:
         assert old in code
         code = code.replace(old, new)
