@@ -5,6 +5,7 @@ services:
       context: .
       pull: true # an old copy of the base image may have a broker with a security hole
     restart: unless-stopped
+    stop_grace_period: 90s # saving long queues can take more than Docker's ten seconds
     # For this machine only, because docker/config/mosquitto.conf asks for no password.
     ports:
       - "127.0.0.1:1883:1883"
