@@ -478,9 +478,18 @@ def test_a_worker_without_a_filter_does_not_join(site):
 def test_the_jobs_that_no_filter_wants(site):
     auditor = site.connect('auditor')
     auditor.subscribe(shlex.split(manual.example('workers-unwanted'))[-1], 1)
-    job, broken = '{"amount":500}', '{"amount":'
-    unwanted = ['{"amount":100}', '{"amount":null}', '{"amount":"many"}', '{}', 'text', '', job.ljust(65537)]
-    for payload in job, job.ljust(65536), broken, *unwanted:
+    job = '{"amount":500}'
+    unwanted = [
+        '{"amount":100}',
+        '{"amount":',
+        '{"amount":null}',
+        '{"amount":"many"}',
+        '{}',
+        'text',
+        '',
+        job.ljust(65537),
+    ]
+    for payload in job, job.ljust(65536), *unwanted:
         site.publish(payload)
     auditor.ping()
     assert [message.payload.decode() for message in auditor.inbox] == unwanted
