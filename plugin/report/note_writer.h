@@ -30,6 +30,6 @@ void note_writer_close(struct note_writer *writer);
 /* Add a note. This is the callback for functions that write notes: `user` is a struct note_writer. */
 void note_writer_add(void *user, const struct sf_note *note);
 
-__attribute__((format(printf, 2, 3))) void note_writer_printf(struct note_writer *writer, const char *format, ...);
+#define note_writer_printf(writer, ...) note_writer_add(writer, &(struct sf_note){SF_FORMAT(__VA_ARGS__)})
 
 #endif
