@@ -6,6 +6,7 @@ prefix      memory for a client with a prefix and QoS 1, beyond that with topic?
 index       memory for an indexed topic filter, and for each further value in its IN list
 remembered  memory for a topic that a throttle or an alarm remembers
 queued      memory for a queued message, without its payload
+dropped     memory and state file for ten offline clients with a prefix, whose full queues drop 30,000 retained reports
 disk        what the broker writes for an alarm and its end. The temporary folder must be on a disk
 """
 
@@ -20,7 +21,7 @@ from alarms import SETTINGS, add_pager
 from indexed import INDEXED
 from lib.rig import Mosquitto, compact, message, prepare, publication, reading
 from offline import leave
-from prefix import CROWDS, FIRST, LAST, acknowledge
+from prefix import CROWDS, FIRST, LAST, PERSISTENCE, QUEUE, acknowledge
 
 Load = Callable[[Mosquitto, int], None]
 
@@ -94,6 +95,25 @@ def queued(arguments: argparse.Namespace) -> None:
     report(bytes_for_each(arguments, load, 20_000) - len(payload), 'a queued message')
 
 
+def dropped(arguments: argparse.Namespace) -> None:
+    n_reports = 1100 if arguments.smoke else 30_000
+    reports = [publication(f's/{i}/t', compact(reading(i)), retain=True, qos=1) for i in range(n_reports)]
+    for text in FIRST + LAST:
+        with ExitStack() as stack:
+            settings = [*PERSISTENCE, f'max_queued_messages {QUEUE}']
+            broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, settings=settings)
+            for i in range(10):
+                client = broker.connect(f'c{i}', persistent=True)
+                client.subscribe([text.format('.temperature>0')], 1)
+                leave(client)
+            for at in range(0, n_reports, 100):
+                broker.publish(reports[at : at + 100])
+            memory_mb = broker.memory_mb()
+            broker.stop()
+            file_mb = (broker.folder / 'subscription-filter.jsonl').stat().st_size / 2**20
+        print(f'{memory_mb:6.0f} MB, and a state file of {file_mb:.1f} MB, for {text.format("filter")}', flush=True)
+
+
 def written_bytes(broker: Mosquitto) -> int:
     counters = Path(f'/proc/{broker.processes[0].pid}/io').read_text()
     return int(re.findall(r'^write_bytes: (\d+)', counters, re.MULTILINE)[0])
@@ -117,7 +137,7 @@ def disk(arguments: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (prefix, index, remembered, queued, disk)}
+    parts = {part.__name__: part for part in (prefix, index, remembered, queued, dropped, disk)}
     arguments = prepare(__doc__, list(parts))
     for name in arguments.names:
         parts[name](arguments)
