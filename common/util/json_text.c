@@ -93,6 +93,11 @@ void json_text_add_string(struct json_text *text, const char *string) {
 void json_text_add_number(struct json_text *text, uint64_t number) {
     char digits[20];
     size_t first = sizeof digits;
+    for (; number >= 100; number /= 100) { /* two digits at a time, because each division waits for the one before */
+        const unsigned pair = (unsigned)(number % 100);
+        digits[--first] = (char)('0' + pair % 10);
+        digits[--first] = (char)('0' + pair / 10);
+    }
     do {
         digits[--first] = (char)('0' + number % 10);
         number /= 10;
