@@ -257,7 +257,7 @@ dpkg_here() {
 # Make $1.deb of version $1. Up to 1.17.0 the settings were a conffile, and later versions have today's scripts.
 make_package() {
     local script
-    mkdir -p -m 755 "$1" "$1/DEBIAN"
+    install -d "$1/DEBIAN"
     printf 'Package: filter\nVersion: %s\nArchitecture: all\nMaintainer: a <a@b.invalid>\nDescription: a test\n' "$1" > "$1/DEBIAN/control"
     if [ "$1" = 1.17.0 ]; then
         install -D -m 644 /dev/stdin "$1/etc/00-subscription-filter.conf" <<< '# The settings of 1.17.0'
