@@ -14,13 +14,9 @@ from connection import Connection
 from notes_site import Site, grep, tool
 
 MISTAKES = {
-    '$retain=false',
     '.id=1,2',
     '.a[*].x=1&.a[*].y=2',
-    'TAGS=PAID&sql:amount > 100',
-    "region = 'EU'",
     "sql:a LIKE '%25'",
-    'tag:PAID&amount>100',
 }
 # mixed_messages cannot make their values.
 WITHOUT_MESSAGES = {
