@@ -73,12 +73,9 @@ static void free_blocks(void *first) {
 
 static void find_pages(glob_t *paths) {
     static const char *const patterns[] = {
-        TEST_SOURCE_DIR "/README.md",
-        TEST_SOURCE_DIR "/docs/README.md",
-        TEST_SOURCE_DIR "/docs/*/*.md",
-        TEST_SOURCE_DIR "/docs/man/*.scd",
-        TEST_SOURCE_DIR "/addon/*.md",
-        TEST_SOURCE_DIR "/examples/*/README.md",
+        TEST_SOURCE_DIR "/README.md",   TEST_SOURCE_DIR "/docs/README.md",
+        TEST_SOURCE_DIR "/docs/*/*.md", TEST_SOURCE_DIR "/docs/man/*.scd",
+        TEST_SOURCE_DIR "/addon/*.md",  TEST_SOURCE_DIR "/examples/*/README.md",
     };
     for (size_t i = 0; i < N_ROWS(patterns); i++) {
         REQUIRE(glob(patterns[i], i == 0 ? 0 : GLOB_APPEND, NULL, paths) == 0, "%s", patterns[i]);
