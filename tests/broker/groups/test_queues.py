@@ -14,7 +14,6 @@ from work_queue import COMMANDS, GROUP, JOBS, PER_NAME, SCARCE_MEMORY, SKIP, UNF
 WIDER = UNFILTERED + '?.amount>50'
 NARROWER = UNFILTERED + '?.amount>150'
 TWICE = 'a job can run twice'
-NO_SUBSCRIPTION = 0x11
 
 
 def amounts(*values):
@@ -28,6 +27,12 @@ def counts(*workers):
 def n_notes(queue):
     queue.wait(2)
     return queue.new_log().count(TWICE)
+
+
+def n_shared_subscriptions(queue):
+    """This needs sys_interval 1."""
+    queue.wait(2)
+    return int(queue.worker('monitor', '$SYS/broker/shared_subscriptions/count', expiry_s=0).messages()[-1].payload)
 
 
 # ---- one queue ----
@@ -108,11 +113,12 @@ def test_a_job_that_goes_elsewhere_is_not_counted():
 def test_a_member_that_is_always_passed_over_is_not_told_that_nothing_has_matched():
     queue = WorkQueue(PER_NAME + 'plugin_opt_notes messages\n')
     queue.worker('here', GROUP)
-    queue.worker('away', WIDER, '$SYS/broker/subscription-filter/notes/away').leave()
+    queue.worker('away', WIDER).leave()
     queue.send_jobs(40)
+    returned = queue.worker('away', '$SYS/broker/subscription-filter/notes/away')
     queue.wait(5)
-    queue.settle(80)
-    assert queue.worker('away').messages() == []
+    queue.settle(80)  # each round looks at one new subscription
+    assert returned.messages() == []
 
 
 # ---- who stays apart ----
@@ -191,7 +197,7 @@ def test_skip_parks_members_without_a_filter_only_while_they_have_one_login():
 
 def test_members_beyond_a_limit_stay_apart_and_get_the_note():
     """The new member makes the others without a filter plain, also the parked one."""
-    queue = WorkQueue(PER_NAME + SKIP)
+    queue = WorkQueue(PER_NAME + SKIP + 'sys_interval 1\n')
     live, filtered = queue.worker('live', UNFILTERED), queue.worker('filtered', GROUP)
     [away] = queue.add_offline(1, UNFILTERED)
     full = queue.worker('full', *[f'$share/{i:060000}/other' for i in range(140)], UNFILTERED)  # the limit is 8 MB
@@ -199,8 +205,9 @@ def test_members_beyond_a_limit_stay_apart_and_get_the_note():
     returned = queue.worker(away)
     assert (queue.deal(live, full, returned), filtered.numbers()) == (list(range(20)), JOBS)
     returned.unsubscribe(UNFILTERED)
-    returned.leave()
-    assert queue.worker(away).unsubscribe(UNFILTERED) == NO_SUBSCRIPTION
+    n_before = n_shared_subscriptions(queue)
+    queue.worker(away, clean_start=True)
+    assert n_shared_subscriptions(queue) == n_before, 'the session still had a subscription'
 
 
 # ---- groups that are gone ----
