@@ -100,6 +100,18 @@ size_t sf_utf8_valid_bytes(const char *text, size_t bytes) {
     return at;
 }
 
+bool sf_utf8_looks_binary(struct sf_text text) {
+    enum { EXAMINED_BYTES = 64 };
+    for (size_t at = 0; at + 1 < text.bytes && at < EXAMINED_BYTES;) {
+        uint32_t code;
+        at += sf_utf8_next(text.data + at, text.bytes - at, &code);
+        if (code > SF_UTF8_LAST || (code < ' ' && !sf_is_space((char)code))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 size_t sf_utf8_count(struct sf_text text) {
     size_t n = 0;
     for (size_t at = 0; at < text.bytes; n++) {
