@@ -6,7 +6,7 @@ text other than its beginning. Pass version 1.17.0 as --old. The exit status is 
   gains    the loads that the manual promises to speed up
   few      too few filters of one length for a lookup
   beside   filters with a better guard
-  repeats  all filters share a key, which the message has many times
+  repeats  a message reaches each filter through many keys
 """
 
 import argparse
@@ -73,6 +73,11 @@ def site_and_receiver(k: int) -> str:
     return f'.site=s{k // 10}&.to[*]=dev{k}'
 
 
+def any_receiver(n: int) -> Expression:
+    texts = ','.join(f"'x{j}'" for j in range(n))
+    return lambda k: f"sql:.to[*] IN ({texts}) AND .site NOT LIKE 's%25' AND .site <> 'd{k}'"
+
+
 # fmt: off
 LOADS: dict[str, dict[str, Load]] = {
     'gains': {
@@ -102,6 +107,7 @@ LOADS: dict[str, dict[str, Load]] = {
     },
     'repeats': {
         '[*], 256 equal elements': Load("sql:.seen[*] = 'person' AND .score %2B {} < 0".format, sightings(256)),
+        **{f'[*] IN, {n} shared elements': Load(any_receiver(n), receivers(n)) for n in (20, 256)},
         'CONTAINS, 250 equal bytes': Load(
             "sql:.msg CONTAINS '000' AND .msg NOT CONTAINS '0' AND .dev <> 'd{}'".format, lambda i: {'dev': 'x', 'msg': '0' * 250}),
     },
