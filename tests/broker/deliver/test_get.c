@@ -223,6 +223,8 @@ static void test_random_messages(void) {
     subscribe(readers[1], "t?get:.a,.b[0],.c", 1);
     char python[] = "python3", script[] = TEST_SOURCE_DIR "/tests/common/throttle/values.py",
          list[] = "--list";
+    setenv("PYTHONPATH", TEST_SOURCE_DIR "/tests/support", 1);
+    setenv("PYTHONDONTWRITEBYTECODE", "1", 1);
     struct program *judge =
         program_start((char *[]){python, script, list, is_long ? long_n : n, NULL});
     for (int i = is_long ? 250 : 1; i > 0; i--) {
