@@ -19,7 +19,7 @@ struct misspelt {
         struct sf_sentence note;
     } fields[MISSPELT_MAX_FIELDS];
     struct misspelt_per {
-        uint8_t found;    /* see per_lint.h */
+        uint8_t found;    /* see dryrun/notes.h */
         size_t n_lacking; /* messages since `found` last grew */
         bool names_meant; /* `note` names the field that was probably meant */
         bool is_needed;   /* a message without the field was of the kind that the filter is about */

@@ -16,6 +16,6 @@ struct time_notes {
 void time_notes_watch(struct time_notes *notes, struct playback *playback, bool is_recorded);
 
 /* If the filter seems to mean the time column of this row, but misses it, write why. */
-void time_notes_write_hint(struct playback *playback, sf_note_fn *write, void *user);
+void time_notes_write_column(struct playback *playback, sf_note_fn *write, void *user);
 
 #endif

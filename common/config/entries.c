@@ -126,7 +126,7 @@ json_t *entry_begin(struct entry_reader *reader) {
 }
 
 /* What else to say about a topic that is not valid. */
-static const char *topic_hint(const char *topic) {
+static const char *topic_proposal(const char *topic) {
     if (strchr(topic, '?') != NULL) {
         return ". What follows the ? belongs in \"filter\" of an entry in \"subscriptions\"";
     }
@@ -145,7 +145,7 @@ char *entry_read_topic(const struct entry_reader *reader) {
         entry_refuse(reader, "out of memory");
     } else if (!topic_is_filter(topic)) {
         entry_refuse(reader, "it needs a \"topic\", one topic filter such as sensors/+/temperature or sensors/#%s",
-                     topic_hint(topic));
+                     topic_proposal(topic));
         free(topic);
         topic = NULL;
     }

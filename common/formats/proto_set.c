@@ -241,7 +241,7 @@ struct proto_set *proto_set_open(const char *path, struct fault *fault) {
     sf_arena_init(&set->declarations, NULL, 0, SIZE_MAX);
     read_set(set, fault);
     if (fault->is_set) {
-        proto_set_advise(path, fault);
+        proto_set_propose(path, fault);
         proto_set_free(set);
         return NULL;
     }
@@ -266,7 +266,7 @@ const struct proto_declaration *proto_set_find(const struct proto_set *set, stru
     return id == SF_NO_ID ? NULL : sf_intern_at(&set->names, id)->owner;
 }
 
-/* ---- advice ---- */
+/* ---- proposals ---- */
 
 /* Write a full name at the end of `text`, and return its start. NULL: it is too long. */
 static const char *write_name(const struct proto_set *set, uint32_t id, char text[SHOWN_NAME_BYTES]) {
@@ -309,7 +309,7 @@ void proto_set_refuse_message(const struct proto_set *set, const char *name, str
     }
 }
 
-void proto_set_advise(const char *path, struct fault *fault) {
+void proto_set_propose(const char *path, struct fault *fault) {
     if (fault->kind == FAULT_NO_MEMORY) {
         return;
     }

@@ -53,7 +53,7 @@ const struct proto_declaration *proto_set_find(const struct proto_set *set, stru
 void proto_set_refuse_message(const struct proto_set *set, const char *name, struct fault *fault);
 
 /* Add the command that makes the file at `path` to the reason of `fault`. */
-void proto_set_advise(const char *path, struct fault *fault);
+void proto_set_propose(const char *path, struct fault *fault);
 
 /* ---- descriptors ---- */
 

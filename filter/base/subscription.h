@@ -24,7 +24,7 @@ bool sf_subscription_seems_cut(struct sf_text sent);
 bool sf_subscription_may_be_cut(struct sf_text sent, bool ends_with_word);
 
 /* What to do about that, for the spelling of `sent`. Static, NUL-terminated. */
-const char *sf_subscription_cut_advice(struct sf_text sent);
+const char *sf_subscription_cut_note(struct sf_text sent);
 
 /* Where the first wildcard is that MQTT does not allow: one that is not a whole level, or a # that is not the last one. The length
  * of `topic`: there is none. `has_escapes`: %2B and %23 are wildcards too. */

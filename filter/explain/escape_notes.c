@@ -6,7 +6,7 @@
 #include "filter/base/utf8.h"
 #include "filter/eval/filter.h"
 #include "filter/eval/message.h"
-#include "filter/explain/advice.h"
+#include "filter/explain/proposal.h"
 
 static bool has_escape(struct sf_text text) {
     for (size_t at = 0; at < text.bytes; at++) {
@@ -46,11 +46,11 @@ bool sf_filter_has_escaped_text(const struct sf_filter *filter) {
 }
 
 /* Decode the texts of `node` and below. A text stays if the result would not be valid in a filter. */
-static void decode(struct sf_advice *advice, struct sf_node *node) {
+static void decode(struct sf_proposal *proposal, struct sf_node *node) {
     if (is_escaped(node)) {
-        char *room = sf_arena_alloc(advice->why.arena, node->text.bytes);
+        char *room = sf_arena_alloc(proposal->why.arena, node->text.bytes);
         if (room == NULL) {
-            advice->why.failed = true;
+            proposal->why.failed = true;
             return;
         }
         const struct sf_text decoded = {room, sf_escape_decode(node->text, room)};
@@ -60,26 +60,27 @@ static void decode(struct sf_advice *advice, struct sf_node *node) {
         }
     }
     for (struct sf_node *child = node->first; child != NULL; child = child->next) {
-        decode(advice, child);
+        decode(proposal, child);
     }
 }
 
 /* Decode the texts of each condition. Add the reason if the message has one of them only in that form. */
-static void mend(struct sf_advice *advice, struct sf_node *node) {
+static void mend(struct sf_proposal *proposal, struct sf_node *node) {
     if (node->type != SF_NODE_COMPARE && node->type != SF_NODE_IN && node->type != SF_NODE_TEXT) {
         for (struct sf_node *child = node->first; child != NULL; child = child->next) {
-            mend(advice, child);
+            mend(proposal, child);
         }
     } else if (is_any_escaped(node)) {
         const bool is_negative =
             node->type == SF_NODE_COMPARE ? node->relation != SF_EQUAL : node->negated;
         const enum sf_truth if_found = is_negative ? SF_FALSE : SF_TRUE;
-        const enum sf_truth before = sf_notes_evaluate(advice->filter, advice->message, node);
-        decode(advice, node);
+        const enum sf_truth before = sf_notes_evaluate(proposal->filter, proposal->message, node);
+        decode(proposal, node);
         if (before == sf_truth_not(if_found) &&
-            sf_notes_evaluate(advice->filter, advice->message, node) == if_found) {
-            sf_advice_add_reason(advice, "SQL does not decode escapes such as %20, and a message "
-                                         "has the text without them");
+            sf_notes_evaluate(proposal->filter, proposal->message, node) == if_found) {
+            sf_proposal_add_reason(proposal,
+                                   "SQL does not decode escapes such as %20, and a message "
+                                   "has the text without them");
         }
     }
 }
@@ -89,12 +90,12 @@ bool sf_filter_write_escape_note(const struct sf_filter *filter, struct sf_messa
     _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
     struct sf_arena arena;
     sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
-    struct sf_advice advice = {.filter = filter, .message = message, .why.arena = &arena};
+    struct sf_proposal proposal = {.filter = filter, .message = message, .why.arena = &arena};
     struct sf_node *root = sf_message_is_bound(message) ? sf_filter_parse(filter, &arena) : NULL;
     if (root != NULL) {
-        mend(&advice, root);
-        sf_advice_write(&advice, root, &(struct sf_notes){write, user});
+        mend(&proposal, root);
+        sf_proposal_write(&proposal, root, &(struct sf_notes){write, user});
     }
     sf_arena_deinit(&arena);
-    return advice.why.bytes > 0;
+    return proposal.why.bytes > 0;
 }

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Mends a MOD that has no result, because a message gives it a fraction. */
-#include "filter/explain/advice.h"
+#include "filter/explain/proposal.h"
 #include "filter/model/operator.h"
 #include "filter/parse/canonical.h"
 
 enum {
     MAX_PASSES =
         8, /* the parts that are compiled for one message have at most this many times the filter's bytes */
-    MAX_DIVISIONS = 2, /* in one operand; each doubles the length of the advice */
+    MAX_DIVISIONS = 2, /* in one operand; each doubles the length of the proposal */
 };
 
 struct search {
-    struct sf_advice *advice;
+    struct sf_proposal *proposal;
     size_t bytes_left;
 };
 
@@ -22,7 +22,7 @@ static bool has_truth(struct search *search, struct sf_node *node, enum sf_truth
         return false;
     }
     search->bytes_left -= node->bytes;
-    return sf_notes_evaluate(search->advice->filter, search->advice->message, node) == truth;
+    return sf_notes_evaluate(search->proposal->filter, search->proposal->message, node) == truth;
 }
 
 static bool is_operation(const struct sf_node *node, const char *word) {
@@ -30,11 +30,11 @@ static bool is_operation(const struct sf_node *node, const char *word) {
 }
 
 /* A new node for the operator `word`, with copies of its operands. */
-static struct sf_node *combine(struct sf_advice *advice, const struct sf_node *left,
+static struct sf_node *combine(struct sf_proposal *proposal, const struct sf_node *left,
                                const char *word, const struct sf_node *right) {
-    struct sf_node *first = sf_advice_copy(advice, left);
-    first->next = sf_advice_copy(advice, right);
-    return sf_advice_operator(advice, word, first);
+    struct sf_node *first = sf_proposal_copy(proposal, left);
+    first->next = sf_proposal_copy(proposal, right);
+    return sf_proposal_operator(proposal, word, first);
 }
 
 static struct sf_node integer(int64_t value) {
@@ -44,31 +44,31 @@ static struct sf_node integer(int64_t value) {
 
 /* Whether MOD rejects an operand although it is a number, and not too large. */
 static bool is_fraction(struct search *search, const struct sf_node *operand) {
-    struct sf_advice *advice = search->advice;
+    struct sf_proposal *proposal = search->proposal;
     const struct sf_node one = integer(1);
     const struct sf_node limit = integer(INT64_C(1) << 53);
-    const struct sf_node *scaled = combine(advice, operand, "/", &limit);
-    struct sf_node *is_small = combine(advice, combine(advice, scaled, "*", scaled), "<", &one);
+    const struct sf_node *scaled = combine(proposal, operand, "/", &limit);
+    struct sf_node *is_small = combine(proposal, combine(proposal, scaled, "*", scaled), "<", &one);
     struct sf_node *is_rejected =
-        sf_advice_operator(advice, "IS", combine(advice, operand, "MOD", &one));
-    struct sf_node *test = combine(advice, is_rejected, "AND", is_small);
+        sf_proposal_operator(proposal, "IS", combine(proposal, operand, "MOD", &one));
+    struct sf_node *test = combine(proposal, is_rejected, "AND", is_small);
     if (sf_node_find_elements(operand) != NULL) {
-        test = sf_advice_operator(advice, "ANY", test);
+        test = sf_proposal_operator(proposal, "ANY", test);
     }
     test->bytes = 3 * operand->bytes;
-    return !advice->why.failed && has_truth(search, test, SF_TRUE);
+    return !proposal->why.failed && has_truth(search, test, SF_TRUE);
 }
 
-static void add_floor(struct sf_advice *advice, struct sf_node *name) {
-    struct sf_buffer call = {.arena = advice->why.arena};
-    sf_advice_add_reason(advice, "FLOOR rounds a field down");
+static void add_floor(struct sf_proposal *proposal, struct sf_node *name) {
+    struct sf_buffer call = {.arena = proposal->why.arena};
+    sf_proposal_add_reason(proposal, "FLOOR rounds a field down");
     sf_buffer_add_string(&call, "FLOOR(");
     sf_canonical_write_field(&call, &name->field);
     sf_buffer_add_char(&call, ')');
-    advice->why.failed |= call.failed;
+    proposal->why.failed |= call.failed;
     const struct sf_field *argument = name->field.source == SF_SOURCE_FUNCTION
                                           ? name->field.argument
-                                          : &sf_advice_copy(advice, name)->field;
+                                          : &sf_proposal_copy(proposal, name)->field;
     name->field =
         (struct sf_field){SF_SOURCE_FUNCTION, sf_buffer_text(&call), .argument = argument};
 }
@@ -82,10 +82,10 @@ static bool fits_into_floor(const struct sf_node *name) {
 }
 
 /* Make an operand an integer. FLOOR takes no arithmetic, so x / n becomes (x - x MOD n) / n. False: there is no way. */
-static bool round_down(struct sf_advice *advice, struct sf_node *node, unsigned n_divisions) {
+static bool round_down(struct sf_proposal *proposal, struct sf_node *node, unsigned n_divisions) {
     if (node->type == SF_NODE_FIELD) {
         if (fits_into_floor(node)) {
-            add_floor(advice, node);
+            add_floor(proposal, node);
         }
         return sf_text_starts_with(node->field.name, "FLOOR(");
     }
@@ -96,12 +96,12 @@ static bool round_down(struct sf_advice *advice, struct sf_node *node, unsigned 
     struct sf_node *left = node->first;
     struct sf_node *right = left->next;
     if (!right->is_constant || right->number.kind != SF_NUMBER_INTEGER ||
-        !round_down(advice, left, n_divisions + divides)) {
+        !round_down(proposal, left, n_divisions + divides)) {
         return false;
     }
     if (divides) {
-        sf_advice_add_reason(advice, "a division is not rounded");
-        node->first = combine(advice, left, "-", combine(advice, left, "MOD", right));
+        sf_proposal_add_reason(proposal, "a division is not rounded");
+        node->first = combine(proposal, left, "-", combine(proposal, left, "MOD", right));
         node->first->next = right;
     }
     return true;
@@ -118,9 +118,9 @@ static bool mend_remainder(struct search *search, struct sf_node *node) {
     if (!has_odd_divisor && !is_fraction(search, node->first)) {
         return false;
     }
-    sf_advice_add_reason(search->advice, "MOD needs integers, and has got a fraction");
-    if (has_odd_divisor || !round_down(search->advice, node->first, 0)) {
-        search->advice->is_incomplete = true;
+    sf_proposal_add_reason(search->proposal, "MOD needs integers, and has got a fraction");
+    if (has_odd_divisor || !round_down(search->proposal, node->first, 0)) {
+        search->proposal->is_incomplete = true;
     }
     return true;
 }
@@ -147,8 +147,8 @@ static void mend(struct search *search, struct sf_node *node, bool is_in_any) {
     }
 }
 
-void sf_advice_mend_fractions(struct sf_advice *advice, struct sf_node *root) {
+void sf_proposal_mend_fractions(struct sf_proposal *proposal, struct sf_node *root) {
     size_t bytes = 0;
-    (void)sf_filter_text(advice->filter, &bytes);
-    mend(&(struct search){advice, MAX_PASSES * bytes}, root, false);
+    (void)sf_filter_text(proposal->filter, &bytes);
+    mend(&(struct search){proposal, MAX_PASSES * bytes}, root, false);
 }

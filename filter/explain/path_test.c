@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Tries a path on a payload, so that a note advises only a path that has a value. */
+ * Tries a path on a payload, so that a note proposes only a path that has a value. */
 #include "filter/eval/message.h"
 #include "filter/explain/notes.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/rule_list.h"
 
-#include "common/config/rule_lint.h"
+#include "common/config/rule_notes.h"
 #include "common/config/rule_readers.h"
 #include "common/util/clock.h"
 #include "plugin/admin/search.h"
@@ -68,7 +68,7 @@ static bool add_row(struct json_text *rows, const struct permissions *permission
     if (query->username != NULL || query->clientid != NULL) {
         json_text_add_characters(rows, hides(permissions->rules, rule, query) ? ",\"hides\":true" : ",\"hides\":false");
     }
-    json_t *notes = rule_lint_texts(rule);
+    json_t *notes = rule_notes_texts(rule);
     if (json_array_size(notes) > 0) {
         json_text_add_characters(rows, ",\"notes\":");
         json_text_add(rows, notes, JSON_COMPACT);

@@ -9,7 +9,7 @@
 
 struct mosquitto_evt_acl_check;
 
-#define OTHER_FORMATS_ADVICE                                                                                           \
+#define OTHER_FORMATS_PROPOSAL                                                                                         \
     "The payload is not a JSON object or list. If it is a single value, compare $payload. Otherwise set the "          \
     "publisher to JSON, or add Sparkplug and Protobuf topics to \"formats\" in the config_file"
 

@@ -41,8 +41,8 @@ static bool can_differ(const struct wildcards *wildcards, long index) {
     return level >= 0 && level < MAX_LEVELS && wildcards->is_plus[level];
 }
 
-void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, bool is_per_topic, sf_note_fn *write,
-                     void *user) {
+void per_levels_write_notes(const char *topic_filter, const struct sf_filter *filter, bool is_per_topic,
+                            sf_note_fn *write, void *user) {
     static const char start[] = "$topic[";
     static const char cancelled[] =
         "plugin_opt_per_topic gives each topic its own state, so per:$topic[n] joins none, and silent: reports the "

@@ -13,7 +13,7 @@
 
 /* Write at most one sentence about `filter`, which has delivery options. `topic_filter` includes the mount point.
  * `is_per_topic`: plugin_opt_per_topic is not false. */
-void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, bool is_per_topic, sf_note_fn *write,
-                     void *user);
+void per_levels_write_notes(const char *topic_filter, const struct sf_filter *filter, bool is_per_topic,
+                            sf_note_fn *write, void *user);
 
 #endif

@@ -2,7 +2,7 @@
  *
  * How rules are read: what is refused, what is read as it was meant, and the notes for their author. Advice is taken out of the
  * notes and tried. */
-#include "common/config/rule_lint.h"
+#include "common/config/rule_notes.h"
 #include "common/config/rules.h"
 #include "tests/support/runner.h"
 
@@ -111,7 +111,7 @@ static const char *notes_of(const struct rules *rules) {
     static char notes[2048];
     size_t used = 0;
     notes[0] = '\0';
-    json_t *texts = rule_lint_texts(&rules->list[0]);
+    json_t *texts = rule_notes_texts(&rules->list[0]);
     for (size_t i = 0; i < json_array_size(texts); i++) {
         used += (size_t)snprintf(notes + used, sizeof notes - used, "%s\n",
                                  json_string_value(json_array_get(texts, i)));
@@ -219,7 +219,7 @@ static void test_notes_about_formats(void) {
         snprintf(advice, sizeof advice, "add {\"topic\": \"%s\"", rows[i].advice);
         struct rules *rules = read_text(text, error);
         REQUIRE(rules != NULL, "%s: %s", text, error);
-        rule_lint_formats(
+        rule_notes_formats(
             rules, &(struct format_topics){rows[i].format != NULL, (char *[]){format}}, UINT64_MAX);
         const char *notes = notes_of(rules);
         CHECK(rows[i].advice[0] == '\0' ? notes[0] == '\0' : strstr(notes, advice) != NULL,
@@ -247,9 +247,9 @@ static void test_rules_and_the_setting_publisher(void) {
         snprintf(text, sizeof text, "[{'name': 'a', 'topic': 't', %s}]", rows[i].rule);
         struct rules *rules = read_text(text, error);
         REQUIRE(rules != NULL, "%s: %s", text, error);
-        CHECK(rule_lint_publisher(rules, true, error) == rows[i].loads_with_it, "%s", text);
+        CHECK(rule_notes_publisher(rules, true, error) == rows[i].loads_with_it, "%s", text);
         CHECK(strstr(notes_of(rules), "publisher") == NULL, "%s: %s", text, notes_of(rules));
-        CHECK(rule_lint_publisher(rules, false, error), "%s: %s", text, error);
+        CHECK(rule_notes_publisher(rules, false, error), "%s: %s", text, error);
         const char *notes = notes_of(rules);
         CHECK(rows[i].note[0] == '\0' ? notes[0] == '\0' : strstr(notes, rows[i].note) != NULL,
               "%s: %s", text, notes);

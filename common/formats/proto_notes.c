@@ -2,7 +2,7 @@
  *
  * Each path is followed through the schema, step by step. Then its use is compared with the field at its end. Where the
  * schema does not say what can follow, as in a Struct, the check of that path ends without a note. */
-#include "common/formats/proto_lint.h"
+#include "common/formats/proto_notes.h"
 
 #include "filter/base/error.h"
 #include "filter/base/like.h"
@@ -28,7 +28,7 @@ struct place {
 
 static const struct place nowhere;
 
-struct lint {
+struct noter {
     struct proto_field root; /* stands for the message itself */
     sf_note_fn *write;
     void *user;
@@ -39,28 +39,28 @@ struct lint {
     char notes[MOST_NOTES][NOTE_BYTES];
 };
 
-static bool is_finished(const struct lint *lint) {
-    return lint->n_notes == MOST_NOTES || lint->work > PROTO_LINT_MOST_WORK;
+static bool is_finished(const struct noter *noter) {
+    return noter->n_notes == MOST_NOTES || noter->work > PROTO_NOTES_MOST_WORK;
 }
 
 /* Write a note on the current path, unless it was written before. */
-__attribute__((format(printf, 2, 3))) static void note(struct lint *lint, const char *format, ...) {
-    if (lint->n_notes == MOST_NOTES) {
+__attribute__((format(printf, 2, 3))) static void note(struct noter *noter, const char *format, ...) {
+    if (noter->n_notes == MOST_NOTES) {
         return;
     }
-    char *text = lint->notes[lint->n_notes];
-    const size_t start = (size_t)snprintf(text, NOTE_BYTES, "%s: ", sf_show(lint->path).text);
+    char *text = noter->notes[noter->n_notes];
+    const size_t start = (size_t)snprintf(text, NOTE_BYTES, "%s: ", sf_show(noter->path).text);
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(text + start, NOTE_BYTES - start, format, arguments);
     va_end(arguments);
-    for (unsigned i = 0; i < lint->n_notes; i++) {
-        if (strcmp(lint->notes[i], text) == 0) {
+    for (unsigned i = 0; i < noter->n_notes; i++) {
+        if (strcmp(noter->notes[i], text) == 0) {
             return;
         }
     }
-    lint->n_notes++;
-    lint->write(lint->user, &(struct sf_note){text});
+    noter->n_notes++;
+    noter->write(noter->user, &(struct sf_note){text});
 }
 
 /* ---- names ---- */
@@ -89,9 +89,9 @@ static bool ends_with_words(struct sf_text name, struct sf_text written) {
 }
 
 /* Beyond the limit of work, no name is similar. */
-static bool is_similar(struct lint *lint, struct sf_text name, struct sf_text written) {
-    lint->work += SIMILAR_WORK + LETTER_WORK * written.bytes;
-    return !is_finished(lint) && (ends_with_words(name, written) || sf_names_are_similar(name, written));
+static bool is_similar(struct noter *noter, struct sf_text name, struct sf_text written) {
+    noter->work += SIMILAR_WORK + LETTER_WORK * written.bytes;
+    return !is_finished(noter) && (ends_with_words(name, written) || sf_names_are_similar(name, written));
 }
 
 /* Whether an enum value is never delivered under this name, because an earlier one has its number. */
@@ -116,33 +116,33 @@ static void add_name(struct name_list *list, struct sf_text name) {
 }
 
 /* Name the similar fields or values, or else the first few. */
-static void note_unknown(struct lint *lint, const struct proto_type *type, struct sf_text written) {
+static void note_unknown(struct noter *noter, const struct proto_type *type, struct sf_text written) {
     struct name_list similar = {0}, all = {0};
     for (const struct proto_field *field = type->fields; field < type->fields + type->n_fields; field++) {
         if (is_alias(type, field)) {
             continue;
         }
         add_name(&all, field->name);
-        if (is_similar(lint, field->name, written)) {
+        if (is_similar(noter, field->name, written)) {
             add_name(&similar, field->name);
-        } else if (all.is_cut && is_finished(lint)) {
+        } else if (all.is_cut && is_finished(noter)) {
             break;
         }
     }
     const struct name_list *names = similar.used > 0 ? &similar : &all;
-    note(lint, "%s has no %s %s; it has %s", sf_show(name_of(type)).text, type->is_enum ? "value" : "field",
+    note(noter, "%s has no %s %s; it has %s", sf_show(name_of(type)).text, type->is_enum ? "value" : "field",
          written.bytes == 0 ? "without a name" : sf_show(written).text, names->used == 0 ? "none" : names->text);
 }
 
 /* A field or enum value. NULL: there is none, and a note says so. */
-static const struct proto_field *find_name(struct lint *lint, const struct proto_type *type, struct sf_text name) {
+static const struct proto_field *find_name(struct noter *noter, const struct proto_type *type, struct sf_text name) {
     for (const struct proto_field *field = type->fields; field < type->fields + type->n_fields; field++) {
-        lint->work += field->name.bytes == name.bytes ? 4 : 1; /* only then the bytes are compared */
+        noter->work += field->name.bytes == name.bytes ? 4 : 1; /* only then the bytes are compared */
         if (sf_text_equal(field->name, name)) {
             return field;
         }
     }
-    note_unknown(lint, type, name);
+    note_unknown(noter, type, name);
     return NULL;
 }
 
@@ -157,10 +157,11 @@ static bool is_number(struct sf_text text) {
 }
 
 /* The enum value that a literal means. NULL: there is none. An unnamed number gets no note: newer devices may send it. */
-static const struct proto_field *find_value(struct lint *lint, const struct proto_type *type, struct sf_text literal) {
+static const struct proto_field *find_value(struct noter *noter, const struct proto_type *type,
+                                            struct sf_text literal) {
     const struct sf_number number = sf_number_parse(literal);
     if (number.kind == SF_NUMBER_NONE) {
-        return find_name(lint, type, literal);
+        return find_name(noter, type, literal);
     }
     if (number.kind == SF_NUMBER_INTEGER && number.integer >= INT32_MIN && number.integer <= INT32_MAX) {
         return proto_find(type, (uint32_t)number.integer);
@@ -168,15 +169,15 @@ static const struct proto_field *find_value(struct lint *lint, const struct prot
     return NULL;
 }
 
-static void check_enum(struct lint *lint, const struct proto_type *type, const struct sf_use *use) {
+static void check_enum(struct noter *noter, const struct proto_type *type, const struct sf_use *use) {
     if (use->kind == SF_USE_NUMBER) {
-        note(lint, "an enum is read as its name, which has no order; in SQL, list the names with IN");
+        note(noter, "an enum is read as its name, which has no order; in SQL, list the names with IN");
         return;
     }
-    const struct proto_field *meant = find_value(lint, type, use->literal);
+    const struct proto_field *meant = find_value(noter, type, use->literal);
     const struct proto_field *first = meant == NULL ? NULL : proto_find(type, meant->number);
     if (first != NULL && !sf_text_equal(first->name, use->literal)) {
-        note(lint, "it is never %s, because that value is read as %s", sf_show(use->literal).text,
+        note(noter, "it is never %s, because that value is read as %s", sf_show(use->literal).text,
              sf_show(first->name).text);
     }
 }
@@ -207,17 +208,17 @@ static bool looks_hexadecimal(struct sf_text text) {
            (consists_of(text, "0123456789abcdef") || (consists_of(text, "0123456789ABCDEF") && !has_zeros));
 }
 
-static void check_bytes(struct lint *lint, const struct sf_use *use) {
+static void check_bytes(struct noter *noter, const struct sf_use *use) {
     if (use->kind == SF_USE_NUMBER || !is_base64(use->literal) || looks_hexadecimal(use->literal)) {
-        note(lint, "bytes are read as base64 with padding, not as text, a number or hexadecimal");
+        note(noter, "bytes are read as base64 with padding, not as text, a number or hexadecimal");
     }
 }
 
-static void note_collection(struct lint *lint, struct place at) {
+static void note_collection(struct noter *noter, struct place at) {
     if (has_shape(at, SHAPE_MAP_ENTRY)) {
-        note(lint, "%s is a map, so a dot and a key must follow", sf_show(at.field->name).text);
+        note(noter, "%s is a map, so a dot and a key must follow", sf_show(at.field->name).text);
     } else {
-        note(lint, "%s is a list, so [*] or [0] must follow", sf_show(at.field->name).text);
+        note(noter, "%s is a list, so [*] or [0] must follow", sf_show(at.field->name).text);
     }
 }
 
@@ -238,17 +239,17 @@ static bool is_special_real(struct sf_text text) {
 }
 
 /* For a field that is read as a number. <> '' gets no note, because it is a way to ask whether the field is there. */
-static void check_number(struct lint *lint, struct place at, const struct sf_use *use) {
+static void check_number(struct noter *noter, struct place at, const struct sf_use *use) {
     const struct sf_text word = use->literal;
     const bool is_real = at.field->kind == PROTO_FLOAT || at.field->kind == PROTO_DOUBLE;
     if (use->kind != SF_USE_EQUAL || word.bytes == 0 || is_number(word) || (is_real && is_special_real(word))) {
         return;
     }
     if (!has_shape(at, SHAPE_DURATION)) {
-        note(lint, "it is never %s, because it is read as a decimal number%s", sf_show(word).text,
+        note(noter, "it is never %s, because it is read as a decimal number%s", sf_show(word).text,
              is_real ? ", NaN, Infinity or -Infinity" : "");
     } else if (!is_json(use)) {
-        note(lint, "it is never %s, because it is read as a number of seconds", sf_show(word).text);
+        note(noter, "it is never %s, because it is read as a number of seconds", sf_show(word).text);
     }
 }
 
@@ -260,44 +261,44 @@ static bool is_read_as_number(struct place at) {
     return kind != PROTO_STRING && kind != PROTO_BYTES && kind != PROTO_BOOL && kind != PROTO_ENUM;
 }
 
-static void check_search(struct lint *lint, struct place at) {
+static void check_search(struct noter *noter, struct place at) {
     if (!at.is_collection && at.field->kind == PROTO_BYTES) {
-        note(lint, "bytes are searched as base64, not as text or hexadecimal. If they hold text, write string in "
-                   "place of bytes in a copy of the .proto");
+        note(noter, "bytes are searched as base64, not as text or hexadecimal. If they hold text, write string in "
+                    "place of bytes in a copy of the .proto");
     }
 }
 
 /* For SF_USE_NUMBER and SF_USE_EQUAL. */
-static void check_comparison(struct lint *lint, struct place at, const struct sf_use *use) {
+static void check_comparison(struct noter *noter, struct place at, const struct sf_use *use) {
     if (at.is_collection) {
         if (!is_json(use)) {
-            note_collection(lint, at);
+            note_collection(noter, at);
         }
     } else if (at.field->kind == PROTO_ENUM) {
-        check_enum(lint, at.field->type, use);
+        check_enum(noter, at.field->type, use);
     } else if (at.field->kind == PROTO_BYTES) {
-        check_bytes(lint, use);
+        check_bytes(noter, use);
     } else if (at.field->kind == PROTO_BOOL && !is_truth(use)) {
-        note(lint, "a bool is read as true or false");
+        note(noter, "a bool is read as true or false");
     } else if (is_read_as_number(at)) {
-        check_number(lint, at, use);
+        check_number(noter, at, use);
     } else if (has_shape(at, SHAPE_TIMESTAMP) && (use->kind == SF_USE_NUMBER || is_number(use->literal))) {
-        note(lint, "a Timestamp is read as text; in SQL, AGE and EPOCH give seconds");
+        note(noter, "a Timestamp is read as text; in SQL, AGE and EPOCH give seconds");
     } else if (has_shape(at, SHAPE_PLAIN) && !is_json(use)) {
-        note(lint, "%s is a message, so one of its fields must follow", sf_show(at.field->name).text);
+        note(noter, "%s is a message, so one of its fields must follow", sf_show(at.field->name).text);
     }
 }
 
-static void check_use(struct lint *lint, struct place at, const struct sf_use *use) {
+static void check_use(struct noter *noter, struct place at, const struct sf_use *use) {
     if (at.field == NULL || use->kind == SF_USE_OTHER) {
         return;
     }
     if (use->kind == SF_USE_SEARCH) {
-        check_search(lint, at);
+        check_search(noter, at);
     } else if (use->kind != SF_USE_NULL) {
-        check_comparison(lint, at, use);
+        check_comparison(noter, at, use);
     } else if (!at.may_be_missing) {
-        note(lint,
+        note(noter,
              "it is never NULL: if it is not sent, it has its default, such as 0, '' or []. Compare it with that");
     }
 }
@@ -317,28 +318,28 @@ static struct place unwrap(struct place at) {
     return at;
 }
 
-static struct place follow(struct lint *lint, struct place at, struct sf_use_step step);
+static struct place follow(struct noter *noter, struct place at, struct sf_use_step step);
 
-static struct place follow_collection(struct lint *lint, struct place at, struct sf_use_step step) {
+static struct place follow_collection(struct noter *noter, struct place at, struct sf_use_step step) {
     const bool is_map = has_shape(at, SHAPE_MAP_ENTRY);
     if (step.kind == (is_map ? SF_USE_ELEMENT : SF_USE_MEMBER)) {
-        note_collection(lint, at);
+        note_collection(noter, at);
         return nowhere;
     }
     const struct place value =
         unwrap((struct place){.field = is_map ? &at.field->type->fields[1] : at.field, .may_be_missing = true});
     if (step.kind == SF_USE_SELECTOR && value.field != NULL) {
-        const struct place key = follow(lint, value, (struct sf_use_step){.kind = SF_USE_MEMBER, .name = step.name});
-        check_use(lint, key, &(struct sf_use){.kind = SF_USE_EQUAL, .literal = step.value});
+        const struct place key = follow(noter, value, (struct sf_use_step){.kind = SF_USE_MEMBER, .name = step.name});
+        check_use(noter, key, &(struct sf_use){.kind = SF_USE_EQUAL, .literal = step.value});
     }
     return value;
 }
 
-static struct place follow_message(struct lint *lint, struct place at, struct sf_use_step step) {
+static struct place follow_message(struct noter *noter, struct place at, struct sf_use_step step) {
     if (step.kind == SF_USE_SELECTOR) {
         return nowhere; /* it can choose any member */
     }
-    const struct proto_field *field = find_name(lint, at.field->type, step.name);
+    const struct proto_field *field = find_name(noter, at.field->type, step.name);
     if (field == NULL) {
         return nowhere;
     }
@@ -347,58 +348,59 @@ static struct place follow_message(struct lint *lint, struct place at, struct sf
                                  .may_be_missing = at.may_be_missing || field->absence == ABSENT_MISSING});
 }
 
-static struct place follow(struct lint *lint, struct place at, struct sf_use_step step) {
+static struct place follow(struct noter *noter, struct place at, struct sf_use_step step) {
     if (at.is_collection) {
-        return follow_collection(lint, at, step);
+        return follow_collection(noter, at, step);
     }
     if (step.kind == SF_USE_ELEMENT) {
-        note(lint, "%s is not a list", sf_show(at.field->name).text);
+        note(noter, "%s is not a list", sf_show(at.field->name).text);
     } else if (has_shape(at, SHAPE_TIMESTAMP)) {
-        note(lint, "a valid Timestamp is read as text, without fields; in SQL, AGE and EPOCH give seconds");
+        note(noter, "a valid Timestamp is read as text, without fields; in SQL, AGE and EPOCH give seconds");
     } else if (has_shape(at, SHAPE_DURATION)) {
-        note(lint, "a valid Duration is read as a number of seconds, without fields");
+        note(noter, "a valid Duration is read as a number of seconds, without fields");
     } else if (at.field->kind != PROTO_MESSAGE) {
-        note(lint, "it goes on after a single value, which has no fields");
+        note(noter, "it goes on after a single value, which has no fields");
     } else {
-        return follow_message(lint, at, step);
+        return follow_message(noter, at, step);
     }
     return nowhere;
 }
 
-static struct place follow_path(struct lint *lint, struct sf_text path) {
-    struct place at = unwrap((struct place){.field = &lint->root});
+static struct place follow_path(struct noter *noter, struct sf_text path) {
+    struct place at = unwrap((struct place){.field = &noter->root});
     while (at.field != NULL && path.bytes > 0) {
-        at = follow(lint, at, sf_use_take_step(&path));
+        at = follow(noter, at, sf_use_take_step(&path));
     }
     return at;
 }
 
 static void check(void *user, const struct sf_use *use) {
-    struct lint *lint = user;
-    if (is_finished(lint)) {
+    struct noter *noter = user;
+    if (is_finished(noter)) {
         return;
     }
-    if (use->path.data != lint->path.data || use->path.bytes != lint->path.bytes) {
-        lint->path = use->path;
-        lint->end = follow_path(lint, use->path);
+    if (use->path.data != noter->path.data || use->path.bytes != noter->path.bytes) {
+        noter->path = use->path;
+        noter->end = follow_path(noter, use->path);
     }
-    check_use(lint, lint->end, use);
+    check_use(noter, noter->end, use);
 }
 
-size_t proto_lint(const struct proto_schema *schema, const struct sf_filter *filter, sf_note_fn *write, void *user) {
+size_t proto_notes_write(const struct proto_schema *schema, const struct sf_filter *filter, sf_note_fn *write,
+                         void *user) {
     static const char no_results[] = "mean:, min: and max: leave Protobuf messages unchanged, so their numbers are "
                                      "single samples, as with every: alone";
     if (schema == NULL || filter == NULL) {
         return 0;
     }
-    struct lint lint = {
+    struct noter noter = {
         .root = {.name = name_of(schema->root), .kind = PROTO_MESSAGE, .type = schema->root},
         .write = write,
         .user = user,
     };
-    sf_filter_visit_uses(filter, check, &lint);
+    sf_filter_visit_uses(filter, check, &noter);
     if (sf_filter_has_aggregates(filter)) {
         write(user, &(struct sf_note){no_results});
     }
-    return lint.work;
+    return noter.work;
 }

@@ -1,38 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Notes about rules that are valid, but do not do what their author probably wants. */
-#ifndef CONFIG_RULE_LINT_H
-#define CONFIG_RULE_LINT_H
+#ifndef CONFIG_RULE_NOTES_H
+#define CONFIG_RULE_NOTES_H
 
 #include "common/config/default_filters.h"
 #include "common/config/rules.h"
 
 /* Give a rule its `notes`: sentences without a full stop. They stay NULL if memory runs out.
  * `empty` is a message of the rule's schema, without content. */
-void rule_lint(struct rule *rule, struct sf_message *empty);
+void rule_notes_collect(struct rule *rule, struct sf_message *empty);
 
 /* Add a note to each rule that reads Sparkplug metrics on topics that `formats` (NULL: none) lack, and a warning to each
- * that does not fit the Protobuf type of its topics. That check ends after `most_work` (proto_lint.h). */
-void rule_lint_formats(struct rules *rules, const struct format_topics *formats, uint64_t most_work);
+ * that does not fit the Protobuf type of its topics. That check ends after `most_work` (proto_notes.h). */
+void rule_notes_formats(struct rules *rules, const struct format_topics *formats, uint64_t most_work);
 
 /* Add notes to each default filter that does not fit the Protobuf type of its topics. */
-void rule_lint_default_filters(struct default_filters *default_filters, const struct format_topics *formats);
+void rule_notes_default_filters(struct default_filters *default_filters, const struct format_topics *formats);
 
 /* Compare the rules with plugin_opt_publisher. Call this last: if the setting is off, the rules that need it get warnings. If it
  * is on, no `write` may read its properties, which the broker adds later. false: one does, and `error` names it. */
-bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR_BYTES])
+bool rule_notes_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR_BYTES])
     __attribute__((warn_unused_result));
 
 /* Add notes about the topic filter of a rule or another entry (entries.h). `sent`: as its author wrote it. `place`: where
  * conditions belong. `without_match`: what happens to topics that the entry was meant for, and does not match. */
-void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place, const char *without_match);
+void rule_notes_topic(json_t *list, const char *sent, const char *topic, const char *place, const char *without_match);
 
 /* Whether an expression seems to be a whole subscription, such as plant/+/data?.power>10. */
-bool rule_lint_has_topic(const char *expression);
-#define RULE_LINT_TOPIC_APART "the topic belongs in \"topic\", and only what follows the ? belongs here"
+bool rule_notes_has_topic(const char *expression);
+#define RULE_NOTES_TOPIC_APART "the topic belongs in \"topic\", and only what follows the ? belongs here"
 
 /* The notes of a rule, of all kinds, as a new list. If memory runs out, some are missing, or it is NULL. */
-json_t *rule_lint_texts(const struct rule *rule);
+json_t *rule_notes_texts(const struct rule *rule);
 
 /* A note about an entry of the config_file. */
 struct config_note {
@@ -47,7 +47,7 @@ struct config_note {
 typedef void config_note_fn(void *user, const struct config_note *note);
 
 /* Visit all notes about one file. */
-void rule_lint_visit(const struct rules *rules, const struct default_filters *default_filters, config_note_fn *visit,
-                     void *user);
+void rule_notes_visit(const struct rules *rules, const struct default_filters *default_filters, config_note_fn *visit,
+                      void *user);
 
 #endif

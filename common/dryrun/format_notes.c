@@ -1,5 +1,7 @@
-/* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/dryrun/format_lint.h"
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Filters on Sparkplug topics that are valid, but can do harm, or need a format that is missing. */
+#include "common/dryrun/notes.h"
 #include "filter/host_explain.h"
 
 static bool is_for_sparkplug(const char *topic_filter) {
@@ -36,7 +38,7 @@ static void note_no_format(const char *topic_filter, const struct sf_filter *fil
     }
 }
 
-void format_lint_alarm(const char *topic_filter, const struct sf_filter *filter, sf_note_fn *write, void *user) {
+void format_notes_alarm(const char *topic_filter, const struct sf_filter *filter, sf_note_fn *write, void *user) {
     static const char apart[] =
         "Sparkplug metrics come in separate messages, so becomes with an AND of two misses most "
         "alarms. Write becomes&partial, and of get: use only get:.";
@@ -47,8 +49,8 @@ void format_lint_alarm(const char *topic_filter, const struct sf_filter *filter,
     }
 }
 
-void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
-                 sf_note_fn *write, void *user) {
+void format_notes_write(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
+                        sf_note_fn *write, void *user) {
     static const char host[] =
         "never filter a Sparkplug host, or a bridge to one: it needs every birth, death and seq. "
         "Other clients can add get:. to receive JSON";
@@ -72,10 +74,10 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
     } else if (options != NULL && options->every_s > 0 && !options->has_partial && !gets_one_metric(filter, options)) {
         write(user, &(struct sf_note){every});
     }
-    format_lint_alarm(topic_filter, filter, write, user);
+    format_notes_alarm(topic_filter, filter, write, user);
 }
 
-void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_note_fn *write, void *user) {
+void format_notes_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_note_fn *write, void *user) {
     static const char apart[] = "plugin_opt_per_topic true keeps Sparkplug births and data apart, so a birth resets no "
                                 "alarm, and silent: reports healthy devices. plugin_opt_per_topic device joins them; "
                                 "see docs/how-to/sparkplug.md";

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/dryrun/topic_lint.h"
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Topics that are valid in a subscription with a filter, but probably mistakes. No message comes, and
+ * nothing else says why. */
+#include "common/dryrun/notes.h"
 
 #include "common/util/topics.h"
 #include "filter/base/subscription.h"
@@ -48,7 +51,7 @@ static bool is_visible_ascii(const char *text) {
     return *text == '\0';
 }
 
-void topic_lint(const char *entry, bool all, sf_note_fn *write, void *user) {
+void topic_notes_write(const char *entry, bool all, sf_note_fn *write, void *user) {
     static const char escaped[] = "a filter begins with a ?, and %3F is an ordinary part of the topic";
     static const char literal[] = "a topic after the filter has no escapes, so write # for %23, and + for %2B";
     const struct sf_text sent = sf_text_of(entry);
@@ -59,8 +62,8 @@ void topic_lint(const char *entry, bool all, sf_note_fn *write, void *user) {
         return;
     }
     if (sf_subscription_seems_cut(sent)) {
-        const char *advice = sf_subscription_cut_advice(sent);
-        write(user, &(struct sf_note){advice});
+        const char *note = sf_subscription_cut_note(sent);
+        write(user, &(struct sf_note){note});
         return;
     }
     if (has_escaped_wildcard(sent)) {
