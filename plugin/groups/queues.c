@@ -7,7 +7,7 @@
 
 struct draw {
     uint64_t job;
-    const struct section *group;
+    const struct section *group; /* NULL: each group that wants the job gets it */
 };
 
 /* A group's entry in shared_topic.places. The groups of a queue are neighbours there, in the broker's order. */
@@ -91,7 +91,8 @@ static uint32_t random_below(struct sections *sections, uint32_t n) {
 }
 
 /* Draw among `first`, which wants the job, and the later groups that want it. The chance of a group follows the number
- * of its connected members, or of all if none is connected. */
+ * of its connected members, or of all if none is connected. If the drawn group may be gone, `first` takes its place,
+ * unless it has a lower rank. The result is then NULL. */
 static const struct section *draw(struct sections *sections, const struct queue_place *first,
                                   const struct queue_job *job) {
     const struct section *drawn = first->group;
@@ -110,7 +111,10 @@ static const struct section *draw(struct sections *sections, const struct queue_
             drawn = group;
         }
     }
-    return drawn == first->group || confirm_rank(sections, drawn) ? drawn : first->group;
+    if (drawn == first->group || confirm_rank(sections, drawn)) {
+        return drawn;
+    }
+    return rank_of(first->group) == best ? first->group : NULL;
 }
 
 bool queue_gives_elsewhere(struct sections *sections, const struct subscription *member, const struct queue_job *job) {
@@ -126,5 +130,5 @@ bool queue_gives_elsewhere(struct sections *sections, const struct subscription 
     if (result->job != job->number) {
         *result = (struct draw){job->number, draw(sections, place, job)};
     }
-    return result->group != group;
+    return result->group != NULL && result->group != group;
 }

@@ -222,6 +222,14 @@ def hold(queue, payloads):
     return b''.join(releases)
 
 
+def send_jobs_after_expiry(queue, last_name):
+    releases = hold(queue, orders('1' * 10))
+    queue.pass_time(5000)
+    while f'Expiring client {last_name}' not in queue.log():
+        queue.publisher.ping()
+    queue.publisher.ping(releases)
+
+
 def test_a_group_that_another_plugin_has_emptied_takes_no_job():
     queue = WorkQueue(PER_NAME + COMMANDS)
     kept = queue.worker('kept', GROUP)
@@ -236,11 +244,7 @@ def test_an_expired_session_takes_no_job():
     queue.worker('kept', GROUP).leave()
     for i in range(8):
         queue.worker(f'gone{i}', f'{WIDER}.{i + 1}', expiry_s=1).leave()
-    releases = hold(queue, orders('1' * 10))
-    queue.pass_time(5000)
-    while 'Expiring client gone7' not in queue.log():
-        queue.publisher.ping()
-    queue.publisher.ping(releases)
+    send_jobs_after_expiry(queue, 'gone7')
     assert queue.collect('kept') == JOBS
 
 
@@ -290,6 +294,33 @@ def test_at_the_memory_limit_the_first_group_gets_the_job(monkeypatch):
     queue.command('remove gone $share/workers\x02kv:.amount>150/orders')
     assert queue.deal(*fleet) == JOBS
     assert 'an addition has failed' in queue.log()
+
+
+def test_at_the_memory_limit_an_offline_group_keeps_no_job_from_a_connected_one(monkeypatch):
+    monkeypatch.setenv('DRAWS_AT_MEMORY_LIMIT', '1')
+    queue = WorkQueue(PER_NAME + 'memory_limit 3000000\n', plugin=SCARCE_MEMORY)
+    queue.add_offline(1)
+    assert queue.deal(queue.worker('new', WIDER)) == JOBS
+    assert 'an addition has failed' in queue.log()
+
+
+def test_a_job_that_was_drawn_for_an_expired_session_does_not_go_to_a_group_that_drops_it():
+    queue = WorkQueue(PER_NAME)
+    queue.worker('drops', GROUP, qos=0).leave()
+    queue.worker('kept', NARROWER).leave()
+    for i in range(8):
+        queue.worker(f'gone{i}', f'{WIDER}.{i + 1}', expiry_s=1).leave()
+    send_jobs_after_expiry(queue, 'gone7')
+    assert queue.collect('kept') == JOBS
+
+
+@pytest.mark.parametrize('n_failures', [1, 2, 3, 4])
+def test_without_memory_for_the_list_of_queues_a_job_arrives_twice(monkeypatch, n_failures):
+    """Each READ tries again. The group whose READ fails gets the job, and the later groups draw."""
+    monkeypatch.setenv('FAILED_LISTS', str(n_failures))
+    queue = WorkQueue(PER_NAME, plugin=SCARCE_MEMORY)
+    fleet = [queue.worker(f'w{i}', text) for i, text in enumerate([GROUP, WIDER, NARROWER])]
+    assert queue.deal(*fleet) == sorted(JOBS + {1: [0], 2: [0, 0], 3: [0, 0], 4: [0, 0, 1]}[n_failures])
 
 
 # ---- switching ----
