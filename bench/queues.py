@@ -31,6 +31,10 @@ def one_login(subscriptions: list[str]) -> list[tuple[str, str]]:
     return [('worker', text) for text in subscriptions]
 
 
+ONE_GROUP = {  # the load, and its limit
+    'one filter': (Load(one_login([GROUP + '?amount>100'] * 10), [200, 1], 1), 1.01),
+    'no filter': (Load(one_login([GROUP] * 10), [200, 1], 2), 1.2),
+}
 GROWING: dict[str, Callable[[int], Load]] = {
     'all match': lambda n: Load(one_login([f'{GROUP}?amount>{i}' for i in range(n)]), [5000], 1),
     'one matches': lambda n: Load(one_login([f'{GROUP}?amount={i}' for i in range(n)]), [0, n // 2, n - 1], 3),
@@ -66,10 +70,19 @@ def compare(arguments: argparse.Namespace, name: str, load: Load, n_rounds: int)
 
 
 def check_one(arguments: argparse.Namespace) -> Iterator[bool]:
-    rows = ('one filter', GROUP + '?amount>100', 1, 1.01), ('no filter', GROUP, 2, 1.2)
-    for name, text, n_copies, limit in rows:
-        _, ratio = compare(arguments, name, Load(one_login([text] * 10), [200, 1], n_copies), 500)
+    for name, (load, limit) in ONE_GROUP.items():
+        _, ratio = compare(arguments, name, load, 500)
         yield ratio <= limit
+
+
+def count_for_budget(mosquitto: str, plugin: str) -> dict[str, float]:
+    """The rows of `one`, in percent."""
+    arguments = argparse.Namespace(mosquitto=mosquitto, plugin=plugin, old=None)
+    counted = {}
+    for name, (load, _) in ONE_GROUP.items():
+        without, with_setting = (count(arguments, load, has_setting, 250) for has_setting in (False, True))
+        counted[f'per_name/{name}'] = 100 * with_setting / without
+    return counted
 
 
 def check_two(arguments: argparse.Namespace) -> Iterator[bool]:
