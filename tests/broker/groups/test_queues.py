@@ -167,6 +167,13 @@ def test_a_group_with_two_logins_stays_apart_until_it_has_one(place):
     assert queue.deal(old, *new) == JOBS
 
 
+def test_anonymous_clients_count_as_one_login():
+    queue = WorkQueue(PER_NAME)
+    anonymous = queue.worker('old', GROUP, user=''), queue.worker('new', WIDER, user='')
+    named = queue.worker('named', NARROWER)
+    assert queue.deal(*anonymous) == named.numbers() == JOBS
+
+
 def test_the_login_of_a_session_is_that_of_its_last_connection():
     queue = WorkQueue(PER_NAME)
     old = queue.worker('old', GROUP)
