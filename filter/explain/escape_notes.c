@@ -75,6 +75,9 @@ static void mend(struct sf_proposal *proposal, struct sf_node *node) {
             node->type == SF_NODE_COMPARE ? node->relation != SF_EQUAL : node->negated;
         const enum sf_truth if_found = is_negative ? SF_FALSE : SF_TRUE;
         const enum sf_truth before = sf_notes_evaluate(proposal->filter, proposal->message, node);
+        if (before == if_found) {
+            return; /* the message has the text with its escapes */
+        }
         decode(proposal, node);
         if (before == sf_truth_not(if_found) &&
             sf_notes_evaluate(proposal->filter, proposal->message, node) == if_found) {

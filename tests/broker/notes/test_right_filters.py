@@ -174,6 +174,11 @@ CLOSE_CALLS = [
     ('sql:.x > 2048/8/4', [{'x': 65}]),
     ('sql:.room IN (101, 102)', [{'room': 103}, {'room': '101B'}, {'room': '101,102'}, {'room': 101}]),
     ('sql:.room = 101 AND .t > 20', [{'room': 101, 't': 5}, {'room': '101 B', 't': 25}, {'room': 101, 't': 25}]),
+    ('sql:.v IN (1.5, 2)', [{'v': 3}, {'v': '1.5b'}, {'v': '2,0'}, {'v': '1,2'}, {'v': 1.5}]),
+    (
+        '.cables[*].length>5',
+        [{'cables': [{'length': 1}]}, {'cables': []}, {'cables': [{'ends': []}]}, {'cables': [{'length': 6}]}],
+    ),
     ('sql:.room <> 101', [{'room': 101}, {'room': '101B'}, {'room': 102}]),
     ('sql:.rooms[*] NOT IN (101)', [{'rooms': [101]}, {'rooms': ['101B']}, {'rooms': [102]}]),
     ('changed:.brightness,.hs&by:5', [{'brightness': 80, 'hs': '30,50'}, {'brightness': None, 'hs': '30,60'}]),
