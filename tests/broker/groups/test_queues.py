@@ -281,9 +281,17 @@ def test_an_offline_member_that_is_kicked_with_its_will_gets_no_job(lines):
     assert (live.numbers(), queue.queued(away)) == ([1], 0)
 
 
-def test_such_a_kick_takes_no_job_from_members_without_a_filter():
-    queue = WorkQueue(COMMANDS)
+@pytest.mark.parametrize('is_restored', [False, True])
+def test_such_a_kick_takes_no_job_from_members_without_a_filter(is_restored):
+    """The state file lacks the restored one, so the plugin does not hold it."""
+    queue = WorkQueue(COMMANDS, store='sqlite')
+    if is_restored:
+        queue.switch_to(None)
     plain = queue.worker('plain', UNFILTERED)
+    if is_restored:
+        queue.set_plugin_lines(PER_NAME)
+        queue.restart()
+        plain = queue.worker('plain')
     [away] = queue.add_offline(1)
     admin = queue.worker('admin', 'orders')
     releases = hold(queue, orders('0000'))

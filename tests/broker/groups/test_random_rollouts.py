@@ -220,8 +220,13 @@ class History:
             jobs.append(victim.will)
         self.expect(jobs, before)
 
+    def may_be_kicked(self, worker):
+        """A kicked offline member can get wrong jobs unless the plugin holds all members (tests/rare-cases.md)."""
+        holds_all = self.queue.store == 'mosquitto.db' and (self.is_per_name or self.queue.config_file.exists())
+        return worker.is_persistent and (worker.client is not None or holds_all)
+
     def traffic(self):
-        if self.random.random() < 0.15 and (victims := [w for w in self.workers if w.is_persistent]):
+        if self.random.random() < 0.15 and (victims := [w for w in self.workers if self.may_be_kicked(w)]):
             self.send_jobs_and_kick(self.random.choice(victims))
         else:
             self.send_jobs()
