@@ -602,13 +602,14 @@ def test_notes_none():
             rules=[{'name': 'r', 'topic': 't/w', 'write': '.oilTemp < 5'}],
             subscriptions=[{'name': 'd', 'topic': 'd/1', 'filter': '.a=1'}],
         )
-        mistakes = [['t/1?.oilTemp>1'], ['j?.a="x"'], ['j?.tmp>1'], ['j?sql:AGE(.t) < 9'], ['j?.v>1'], ['d/+']]
+        mistakes = [['t/1?.oilTemp>1'], ['j?.a="x"'], ['j?.tmp>1'], ['j?sql:AGE(.t) < 9'], ['long?.v>1'], ['d/+']]
         mistakes += [['j?becomes&.temp>1', 'j?.temp>2'], ['j?get:.temp', '+']]
         clients = [site.connect(SYS + 'notes/#', *texts) for texts in mistakes]
         refused = site.connect(SYS + 'refused/#')
         refused.ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription(['j?sql:('])), mqtt.SUBACK)
-        for payload in [b'{"temp":5,"t":"08:00","v":2}'] * 25 + [b'{"v":"%s"}' % (b'x' * 1000)]:
-            site.publisher.ping(mqtt.publication('j', payload))
+        for _ in range(25):
+            site.publisher.ping(mqtt.publication('j', b'{"temp":5,"t":"08:00"}'))
+        site.publisher.ping(mqtt.publication('long', b'{"v":"%s"}' % (b'x' * 1000)))
         site.write_schema(SCHEMA.replace('count', 'total'))
         assert 'too much: .oilTemp' in site.reload()
         refused.ping()
