@@ -26,7 +26,7 @@ def on_any(client: mqtt.Client, userdata: None, message: mqtt.MQTTMessage) -> No
     print('any', message.topic, message.payload.decode())
 
 
-# Keep the unfiltered subscription first. In another order, the broker can refuse a new prefix after a restart.
+# Keep the unfiltered subscription first. Otherwise, a new prefix can be refused after a restart of the broker.
 CALLBACKS = {
     'sensor/+/temperature': on_any,
     '?.value>25/sensor/+/temperature': on_hot,
