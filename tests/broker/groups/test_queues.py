@@ -9,7 +9,7 @@ import pytest
 from plugin_broker import CONTROL
 from process import STORES
 from stage import new_port
-from work_queue import COMMANDS, GROUP, JOBS, PER_NAME, SCARCE_MEMORY, SKIP, UNFILTERED, WorkQueue, orders
+from work_queue import COMMANDS, GROUP, JOBS, PER_NAME, SCARCE_MEMORY, SKIP, UNFILTERED, Worker, WorkQueue, orders
 
 WIDER = UNFILTERED + '?.amount>50'
 NARROWER = UNFILTERED + '?.amount>150'
@@ -404,11 +404,30 @@ def test_the_search_for_such_a_member_is_limited_in_each_round():
     assert queue.control('getStats')['noted'] == n_first + 2
 
 
-# ---- bridges and clusters ----
+# ---- mount points, bridges and clusters ----
 
 
 def listener(port):
     return f'set_tcp_nodelay true\nlistener {port} 127.0.0.1\n'
+
+
+def test_each_mount_point_has_its_queue():
+    """Behind a mount point, $share is an ordinary level. So workers name the mount point, on another listener."""
+    ports = {'a/': new_port(), 'b/': new_port()}
+    queue = WorkQueue(PER_NAME + ''.join(f'{listener(port)}mount_point {site}\n' for site, port in ports.items()))
+    fleets = {
+        site: [
+            queue.worker(f'{site}{i}', text.replace('orders', site + 'orders')) for i, text in enumerate([GROUP, WIDER])
+        ]
+        for site in ports
+    }
+    inside = [Worker(port, f'{site}inside', queue.user) for site, port in ports.items()]
+    for worker in inside:
+        worker.subscribe(NARROWER, 1)
+    for publisher, site in zip(inside, ports, strict=True):
+        publisher.publish('orders', *[json.dumps(job).encode() for job in orders('1' * 10)])
+        assert queue.collect(*fleets[site]) == JOBS
+        assert queue.collect(*fleets['a/'], *fleets['b/'], *inside) == []
 
 
 def await_subscription(queue, client_id):
