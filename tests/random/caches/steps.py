@@ -11,7 +11,8 @@ MAX_PAYLOAD_BYTES = 4096
 CLIENTS = ['c0', 'c1', 'c2', 'c3']
 # A throttle's copy with QoS 0 is in doubt while its client is offline. If a subscription overlaps with that one, the
 # broker's reuse of addresses can decide whether the copy is repeated, and two runs of one build would differ. So a
-# client that goes offline has no filter that remembers (c0), or only its first subscriptions (c3).
+# client that goes offline has no filter that remembers (c0), or only its first subscriptions (c3). A kick during a
+# delivery counts too, because its client is offline for the rest of that step's messages.
 GOING_OFFLINE = ['c0', 'c3']
 SUBSCRIBING = ['c0', 'c1', 'c2']
 
@@ -123,8 +124,7 @@ class History:
         self.last = self.new_message()
 
     def filter_for(self, client):
-        """c0 has many overlapping subscriptions. If these remembered, the broker's reuse of addresses could decide
-        whether a copy in doubt is repeated, and two runs of one build would differ."""
+        """c0 has many overlapping subscriptions, and is in GOING_OFFLINE."""
         return self.r.choice(self.stateless if client == 'c0' else self.filters)
 
     def new_message(self):
@@ -175,7 +175,7 @@ class History:
             (6, lambda: ('wait', r.choice([300, 1100, 3000, 6000]))),
             (4, lambda: ('unsubscribe', client, r.choice(TOPIC_FILTERS))),
             (2, lambda: ('kick', r.choice([client, 'c0']), r.choice(TOPIC_FILTERS))),
-            (2, lambda: ('kick_in_delivery', r.choice([client, 'c0']), r.choice(TOPIC_FILTERS))),
+            (2, lambda: ('kick_in_delivery', r.choice(GOING_OFFLINE), r.choice(TOPIC_FILTERS))),
             (0.5, lambda: ('restart',)),
         ]
         return r.choices([draw for _, draw in weighted], [weight for weight, _ in weighted])[0]()
