@@ -16,6 +16,7 @@ import threading
 
 import manual
 from brokers import reserve_port
+from seed import IS_LONG
 from web.broker import ANONYMOUS, Broker, Client
 
 # Of Debian's package. Those in the PATH are for root and the user rabbitmq only.
@@ -40,7 +41,7 @@ def skip(why):
 
 
 def check_requirements():
-    if os.environ.get('TEST_LONG', '0') in ('', '0'):
+    if not IS_LONG:
         skip('runs only with TEST_LONG=1')
     if not os.path.exists(SERVER):
         skip('rabbitmq-server is not installed')
