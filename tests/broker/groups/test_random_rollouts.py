@@ -5,8 +5,8 @@ Fleets of workers adopt, change and drop filters. Meanwhile workers die or are k
 change, the broker restarts or crashes, and the setting is switched. The will of each worker is a job too.
 
 Each job must reach exactly one member of each queue that wants it, and nobody else. A job may be missing only if it is
-published in the round in which a worker without a persistent session goes, and that worker wanted it. A broker without
-the plugin loses such jobs too.
+published in the round in which a worker without a persistent session goes, and that worker wanted it. The broker gives
+that worker turns until the round ends, so it loses such jobs without the plugin too.
 """
 
 import contextlib
@@ -26,6 +26,7 @@ from work_queue import COMMANDS, PER_NAME, SKIP, WorkQueue, seeds
 
 SEEDS = seeds(10)
 SEED = SEEDS[0]
+LAST_OF_ANOTHER_LOGIN = 213123917  # when this worker goes, its group joins a queue, but it still takes turns
 N_STEPS = 30
 TOPIC = 'a/orders'
 FILTERS = {
@@ -74,14 +75,18 @@ class Job(NamedTuple):
     content: dict
     states: list  # the members at its delivery are one of these lists
     is_per_name: bool
-    dying: str | None  # a worker whose session ends in that round
+    dying: Member | None  # its session ends in that round
 
 
 # ---- the judge ----
 
 
+def group_of(member):
+    return member.share_name, member.filter
+
+
 def has_one_login(members, member):
-    return all(m.user == member.user for m in members if (m.share_name, m.filter) == (member.share_name, member.filter))
+    return all(m.user == member.user for m in members if group_of(m) == group_of(member))
 
 
 def queues_that_want(job, members):
@@ -108,7 +113,7 @@ def fault_in_state(job, members, receivers, skips):
         served = [member for member in queue for name in receivers if member.name == name]
         if len(served) > 1:
             return 'twice'
-        if not served and all(member.name != job.dying for member in queue):
+        if not served and not (job.dying and group_of(job.dying) in map(group_of, queue)):
             return 'lost'
         if served and len(job.states) == 1 and should_be_passed_over(served[0], queue, job, skips):
             return 'given to an offline member'
@@ -291,7 +296,8 @@ class History:
         self.read_to_end(worker)
         if not worker.is_persistent:
             worker.filter = None
-        self.expect(jobs + [worker.will] * dies, before, dying=None if worker.is_persistent else worker.name)
+        dying = next((member for member in before if member.name == worker.name and not worker.is_persistent), None)
+        self.expect(jobs + [worker.will] * dies, before, dying)
 
     def retire(self, worker):
         """Leave the group, and finish the queue."""
@@ -380,7 +386,7 @@ class History:
 
 
 @pytest.mark.history
-@pytest.mark.parametrize('seed', SEEDS)
+@pytest.mark.parametrize('seed', [*SEEDS, LAST_OF_ANOTHER_LOGIN])
 def test_history(seed):
     history = History(seed)
     history.play()
