@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Seeds that the judges reject, with their causes. Each shows an edge case of docs/reference/edge-cases.md, a fault of a judge, or both.
+"""Seeds that the judges reject, with their causes. Each shows an edge case of docs/reference/edge-cases.md or tests/rare-cases.md, a fault of a judge, or both.
 
 A case passes only if its seed fails exactly as described. If the seed passes, move the case to test_repaired.py, and see whether the edge case
 is gone too. If it fails otherwise, either the plugin has a new fault, or the seed now draws another history.
@@ -11,8 +11,8 @@ from dataclasses import replace
 import interruptions
 import jobs
 import judge
-from excuses import KILL, LEAVE, RESTART, STALL, WAIT, client, report
-from history import random_history
+from excuses import BACK, KILL, LEAVE, RESTART, STALL, TIGHT, WAIT, client, noise, report
+from history import SMALL_QUEUE, random_history
 
 PLUGIN = os.environ['TEST_PLUGIN']
 
@@ -228,3 +228,31 @@ def test_a_crash_takes_the_prefix_of_a_copy_that_a_replay_follows():
     record, breaches = judge.judge(client([jobs.EVERY_CHANGE], *steps, qos=1).prefixed(), PLUGIN)
     assert [(each.what, each.offer.number) for each in breaches] == [('a copy has the wrong prefix', 1)]
     assert [(copy.offer.number, copy.retain) for copy in record.subscriptions[0].copies][:2] == [(1, False), (1, True)]
+
+
+def test_the_judge_charges_the_repeats_of_two_crashes_to_the_first():
+    """Shrunk from `--prefixes recommended --seed 129830086`. This is the judge's fault: each crash causes two repeats, and may cause three.
+
+    Beside a second subscription, a crash repeats the standing alarm of a prefix. The retained message 1 then raises an alarm too. The edge case
+    is "After a restart, an alarm can come again". The judge looks at the three repeats of 1 first, and charges them all to the first crash.
+    That leaves nothing for the repeat of 3.
+    """
+    crash = KILL, ('subscribe', 'client')
+    steps = report(32, qos=1, retain=True), report(28, 31, qos=1), *crash, *crash
+    _, breaches = judge.judge(client([jobs.PLAIN, jobs.BECOMES], *steps, qos=1).prefixed(), PLUGIN)
+    assert [(each.what, each.offer.number) for each in breaches] == [('an alarm is repeated without cause', 3)]
+    assert [copy.offer.number for copy in breaches[0].stream.copies] == [1, 3, 3, 1, 1, 1, 4]
+
+
+def test_an_unreadable_message_cancels_the_repeat_of_a_dropped_value():
+    """Shrunk from `--prefixes queues --seed 129830092`, but it needs no prefix. The edge case is "Broken JSON arrives on that topic".
+
+    A full queue drops 33. The plugin holds back its repeat 34, because it cannot yet tell whether 33 is still queued. The unreadable 35 may be
+    about the same device, so 34 must not follow it, and is given up. The device's next report, 37, arrives. Without per:, the same happens,
+    but the judge takes 35 for a newer value.
+    """
+    value, unreadable = report(27, qos=1), ('publish', jobs.Message('d/1', is_cut=True))
+    steps = STALL, noise(2 * SMALL_QUEUE), value, BACK, value, unreadable
+    record, breaches = judge.judge(client([jobs.CHANGED_PER_DEVICE], *steps, qos=1, **TIGHT), PLUGIN)
+    assert [(each.what, each.offer.number) for each in breaches] == [('a value does not arrive', 34)]
+    assert [copy.offer.number for copy in record.subscriptions[0].copies] == [35, 37]
