@@ -263,7 +263,7 @@ make_package() {
         install -D -m 644 /dev/stdin "$1/etc/00-subscription-filter.conf" <<< '# The settings of 1.17.0'
         echo /etc/00-subscription-filter.conf > "$1/DEBIAN/conffiles"
     else
-        for script in postinst postrm; do
+        for script in postinst prerm postrm; do
             script_for_here $script | install /dev/stdin "$1/DEBIAN/$script"
         done
     fi
@@ -289,6 +289,22 @@ test_an_upgrade_keeps_the_settings_and_asks_nothing() {
         cmp edited $settings
         dpkg_here --purge filter
         [ ! -e $settings ]
+    done
+}
+
+test_a_removal_says_that_rules_no_longer_apply() {
+    local row link=etc/conf.d/00-subscription-filter.conf
+    command -v dpkg || skip 'not installed: dpkg'
+    make_package 1.19.0
+    mkdir -p etc/conf.d
+    for row in 'plugin_opt_config_file /rules.json|1' $' auth_opt_config_file /rules.json\r|1' '#plugin_opt_config_file /rules.json|0'; do
+        dpkg_here --install 1.19.0.deb | grep '^    ln -s ' | sh
+        echo "${row%|*}" >> $link
+        dpkg_here --remove filter > said
+        [ ! -L $link ]
+        expect "$(grep -c 'rules no longer apply, even after' said)" "${row#*|}"
+        dpkg_here --install 1.19.0.deb | grep 'does not load the subscription filter yet'
+        dpkg_here --purge filter
     done
 }
 
