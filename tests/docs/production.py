@@ -21,6 +21,7 @@ SYS = '$SYS/broker/subscription-filter/'
 PLUGIN = os.environ['TEST_PLUGIN']
 PATH = f'{Path(os.environ["MOSQUITTO"]).parents[1]}/bin:{Path(PLUGIN).parents[1]}/cli:{os.environ["PATH"]}'
 PLAIN, RECOMMENDED = manual.example('operations-configuration'), manual.recommended_configuration()
+FOR_WORKERS = manual.workers_configuration()
 SUBSCRIBE, PUBLISH = manual.examples('operations-try')
 WATCH, FIGURES = manual.examples('operations-figures')
 FILTER = shlex.split(SUBSCRIBE)[-1]

@@ -20,7 +20,7 @@ import pytest
 from brokers import Mosquitto
 from cases import to_close
 from connection import PATIENCE_S, Connection
-from production import PATH, PLUGIN, RECOMMENDED
+from production import FOR_WORKERS, PATH, PLUGIN
 from stage import Log, Process, new_folder, new_port
 from worker import CHANGE, END_SESSION, LEAVE, MODULES, PROGRAM, ROLL_BACK, STARTS, Worker
 
@@ -45,7 +45,7 @@ WITH_LOGIN = THROWING.replace('port: 11883', "port: 11883, username: 'w1', passw
 class Site(Process):
     """The broker, a publisher, and the jobs that all workers have printed."""
 
-    def __init__(self, more_lines='', configuration=RECOMMENDED):
+    def __init__(self, more_lines='', configuration=FOR_WORKERS):
         self.folder, self.port, self.log, self.done = new_folder(), new_port(), Log(), Log()
         self.n_orders, self.more_lines, self.configuration = 0, more_lines, configuration
         (self.folder / 'subscription-filter-settings.json').write_text('{}')
@@ -253,7 +253,7 @@ def test_a_stopped_worker_has_the_only_copy_of_jobs_that_only_its_old_filter_wan
 
 
 def test_without_per_name_a_job_runs_twice_while_the_filters_differ():
-    site = Site(configuration=RECOMMENDED.replace('per_name', 'per_filter'))
+    site = Site(configuration=FOR_WORKERS.replace('per_name', 'per_filter'))
     Worker(site, STARTS[1])
     Worker(site, CHANGE)
     site.run(manual.example('workers-publish'))

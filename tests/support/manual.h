@@ -21,8 +21,8 @@ struct manual_block *manual_examples(const char *name);
 /* The text of the only block with this name. */
 char *manual_example(const char *name);
 
-/* The lines of both blocks of docs/guide/operations.md, for a test that has its own plugin settings, listeners, logins and
- * folder. */
+/* The recommended configuration of docs/guide/operations.md, for a test that has its own plugin settings, listeners,
+ * logins and folder. */
 char *manual_recommended_lines(void);
 
 /* Cut the next text between backquotes out of `*text`, and move `*text` past it. NULL: there is none. */

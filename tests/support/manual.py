@@ -61,13 +61,17 @@ def code_spans(text: str) -> list[str]:
 
 
 def recommended_configuration() -> str:
-    """Both blocks of docs/guide/operations.md, combined as that page says."""
-    plugin_lines, _, broker_lines = example('operations-configuration').partition('\n\n')
-    return f'{plugin_lines}\n{example("operations-addition")}\n{broker_lines}'
+    """The first two blocks of docs/guide/operations.md."""
+    return example('operations-configuration') + example('operations-addition')
+
+
+def workers_configuration() -> str:
+    """The recommended configuration, with the lines for workers below the plugin's other settings."""
+    return recommended_configuration().replace('\n\n', f'\n{example("operations-workers")}\n', 1)
 
 
 def recommended_lines() -> str:
-    """The same for a test that has its own plugin settings, listeners, logins and folder."""
+    """The recommended configuration for a test that has its own plugin settings, listeners, logins and folder."""
     own = ('global_plugin', 'plugin_opt_', 'listener', 'allow_anonymous', '\n')
     lines = recommended_configuration().splitlines(keepends=True)
     return ''.join(line for line in lines if not line.startswith(own) and '/' not in line)
