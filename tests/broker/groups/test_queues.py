@@ -167,6 +167,40 @@ def test_a_group_with_two_logins_stays_apart_until_it_has_one(place):
     assert queue.deal(old, *new) == JOBS
 
 
+@pytest.mark.parametrize('restarts', [False, True])
+@pytest.mark.parametrize(
+    'topic, read', [('sensors/#', '.public = 1'), ('orders', '.amount > 0'), ('#', "$username <> 'guest'")]
+)
+def test_a_forgotten_login_gets_the_note_beside_a_rule_that_treats_all_workers_alike(topic, read, restarts):
+    queue = WorkQueue(PER_NAME + SKIP, rules=[{'name': 'r', 'topic': topic, 'read': read}])
+    queue.add_offline(1, user='admin')
+    queue.worker('old', GROUP)
+    if restarts:
+        queue.restart()
+    assert n_notes(queue) == 0
+    old, new = queue.worker('old'), queue.worker('new', WIDER)
+    assert queue.deal(old) == new.numbers() == JOBS
+    assert n_notes(queue) == 1
+
+
+def test_a_member_without_a_filter_gets_the_note_beside_a_rule():
+    queue = WorkQueue(rules=[{'name': 'r', 'topic': '#', 'read': '.amount > 0'}])
+    queue.worker('filtered', GROUP), queue.worker('trial', UNFILTERED, user='admin')
+    assert n_notes(queue) == 1
+
+
+@pytest.mark.parametrize('setting', ['', PER_NAME], ids=['per_filter', 'per_name'])
+def test_workers_that_a_rule_separates_are_not_told_to_share_a_login(setting):
+    read = ' OR '.join(f"($username STARTSWITH '{region}-' AND .region = '{region}')" for region in ('eu', 'us'))
+    queue = WorkQueue(setting, rules=[{'name': 'regions', 'topic': 'orders', 'read': read}])
+    entries = {'eu-1': GROUP, 'eu-2': GROUP, 'us-1': WIDER, 'us-2': WIDER}
+    workers = [queue.worker(name, entry, user=name) for name, entry in entries.items()]
+    queue.publish([{'n': n, 'amount': 500, 'region': ('eu', 'us')[n % 2]} for n in JOBS])
+    assert (queue.collect(*workers), n_notes(queue)) == (JOBS, 0)
+    queue.worker('eu-3', WIDER, user='eu-3')
+    assert n_notes(queue) == 1
+
+
 def test_anonymous_clients_count_as_one_login():
     queue = WorkQueue(PER_NAME)
     anonymous = queue.worker('old', GROUP, user=''), queue.worker('new', WIDER, user='')
