@@ -44,8 +44,12 @@ module.exports = [
         rules: Object.fromEntries(mistakes.map((rule) => [rule, 'error'])),
     },
     {
-        files: ['examples/*/*'],
-        languageOptions: {globals: {Buffer: 'readonly', console: 'readonly'}},
+        files: ['examples/*/*', 'bench/lib/*'],
+        languageOptions: {globals: {Buffer: 'readonly', __dirname: 'readonly', console: 'readonly'}},
+    },
+    {
+        files: ['examples/dashboard/*'],
+        languageOptions: {globals: {FormData: 'readonly'}},
     },
     {
         // These scripts use each other's names, which tsc checks.

@@ -93,6 +93,7 @@ class Connection:
         packets_after: bytes = b'',  # in the same write as CONNECT
         keepalive_s: int = 0,
         will_delay_s: int = 0,
+        retains_will: bool = False,
     ):
         self.socket = open_socket(address) if isinstance(address, str | int) else address
         self.unread = b''
@@ -101,7 +102,9 @@ class Connection:
         self.releases: list[bytes] = []  # the packet identifiers of unanswered PUBRELs
         properties = mqtt.session_expiry(expiry_s) + struct.pack('!BH', mqtt.RECEIVE_MAXIMUM, window)
         numbered_will = (*will[:3], numbered(will[3])) if will else None
-        body = mqtt.connection(name, user, clean_start, properties, numbered_will, password, keepalive_s, will_delay_s)
+        body = mqtt.connection(
+            name, user, clean_start, properties, numbered_will, password, keepalive_s, will_delay_s, retains_will
+        )
         answer = self.ask(packet(mqtt.CONNECT, body) + packets_after, mqtt.CONNACK)
         if answer[1] != 0:
             raise ConnectionError(f'{name} is refused with {answer[1]:#x}')

@@ -52,12 +52,13 @@ def connection(
     password: str = '',
     keepalive_s: int = 0,
     will_delay_s: int = 0,
+    retains_will: bool = False,
 ) -> bytes:
     """The body of a CONNECT."""
     flags, fields = 2 * clean_start, text(name)
     if will:
         topic, payload, qos, will_properties = will
-        flags |= 4 | qos << 3
+        flags |= 4 | qos << 3 | retains_will << 5
         delay = struct.pack('!BI', WILL_DELAY, will_delay_s) if will_delay_s else b''
         fields += user_properties(will_properties, delay) + text(topic) + binary(payload)
     if user:
