@@ -4,7 +4,6 @@ with other paths and listeners, and without logins."""
 
 import json
 import os
-import re
 import shlex
 import signal
 import subprocess
@@ -17,12 +16,10 @@ from pathlib import Path
 import manual
 import mqtt
 import pytest
-from brokers import Mosquitto
 from cases import to_close
-from connection import PATIENCE_S, Connection
-from production import FOR_WORKERS, PATH, PLUGIN
-from stage import Log, Process, new_folder, new_port
-from worker import CHANGE, END_SESSION, LEAVE, MODULES, PROGRAM, ROLL_BACK, STARTS, Worker
+from connection import PATIENCE_S
+from production import FOR_WORKERS, PATH
+from worker import CHANGE, END_SESSION, LEAVE, MODULES, PROGRAM, ROLL_BACK, STARTS, Site, Worker
 
 BAD_JOB = '{"amount":666}'
 THROWING = PROGRAM.replace('console.log(job)', f"if (job === '{BAD_JOB}') throw new Error('bad job'); console.log(job)")
@@ -40,70 +37,6 @@ TWO_STEPS = PROGRAM.replace(
     'console.log(job)', "console.log(job); await client.publishAsync('step', '', { qos: 1 }); console.log(job)"
 )
 WITH_LOGIN = THROWING.replace('port: 11883', "port: 11883, username: 'w1', password: 'secret'")
-
-
-class Site(Process):
-    """The broker, a publisher, and the jobs that all workers have printed."""
-
-    def __init__(self, more_lines='', configuration=FOR_WORKERS):
-        self.folder, self.port, self.log, self.done = new_folder(), new_port(), Log(), Log()
-        self.n_orders, self.more_lines, self.configuration = 0, more_lines, configuration
-        (self.folder / 'subscription-filter-settings.json').write_text('{}')
-        self.start()
-
-    def start(self):
-        lines = re.sub(r'/usr/\S+', PLUGIN, self.configuration.replace('/var/lib/mosquitto', str(self.folder)))
-        lines = re.sub('(?m)^(listener|allow_anonymous|password_file|acl_file) .*', '', lines)
-        lines += f'allow_anonymous true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
-        broker = Mosquitto(self.folder, lines + self.more_lines)
-        self.watch(broker, broker.stdout)
-        assert broker.has_started, broker.log
-        self.shop = self.connect('shop')
-
-    def connect(self, name):
-        client = Connection(str(self.folder / 'socket'), name, '')
-        to_close.append(client.socket.close)
-        return client
-
-    def restart(self):
-        self.stop()
-        self.start()
-
-    def save(self):
-        start = len(self.log.lines)
-        self.process.send_signal(signal.SIGUSR1)
-        self.log.await_line('Saving in-memory database', start)
-        self.shop.ping()
-
-    def crash_after_a_save(self):
-        self.save()
-        self.stop(signal.SIGKILL)
-        self.start()
-
-    def run(self, command):
-        arguments = ['sh', '-c', f'exec {command.strip()} -h 127.0.0.1'.replace('11883', str(self.port))]
-        subprocess.run(arguments, cwd=self.folder, env=os.environ | {'PATH': PATH}, check=True, timeout=PATIENCE_S)
-
-    def collect_failures(self, until):
-        self.run(f'{manual.example("workers-failures").strip()} {until}')
-        return (self.folder / 'failed.log').read_text().splitlines()
-
-    def publish(self, *payloads):
-        self.shop.ping(b''.join(mqtt.publication('orders', payload.encode(), [], qos=1) for payload in payloads))
-
-    def order(self, n_jobs, amount=500):
-        """Publish jobs, each after two small orders: strict turns would give all to one of three workers."""
-        payloads = []
-        for value in [10, 20, amount] * n_jobs:
-            self.n_orders += 1
-            payloads.append(json.dumps({'id': self.n_orders, 'amount': value}) + '\n')
-        self.publish(*map(str.strip, payloads))
-        return set(payloads[2::3])
-
-    def await_only(self, jobs):
-        with self.done.changed:
-            self.done.changed.wait_for(lambda: jobs <= set(self.done.lines), PATIENCE_S / 4)
-            assert set(self.done.lines) == jobs
 
 
 @pytest.fixture

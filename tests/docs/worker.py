@@ -1,14 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs examples/worker/worker.js with the commands of docs/how-to/workers.md."""
+"""Runs examples/worker/worker.js with the commands of docs/how-to/workers.md, and a broker for it."""
 
+import json
 import os
+import re
 import shlex
+import signal
 import subprocess
 
 import manual
+import mqtt
 import pytest
-from cases import skip_without
-from stage import ROOT, Log, Process
+from brokers import Mosquitto
+from cases import skip_without, to_close
+from connection import PATIENCE_S, Connection
+from production import FOR_WORKERS, PATH, PLUGIN
+from stage import ROOT, Log, Process, new_folder, new_port
 
 MODULES = ROOT / '.deps/mqttjs/node_modules'
 PROGRAM = (ROOT / 'examples/worker/worker.js').read_text()
@@ -16,10 +23,83 @@ STARTS = manual.example('workers-start').splitlines()
 CHANGE = manual.example('workers-change')
 ROLL_BACK = manual.example('workers-roll-back')
 LEAVE, END_SESSION = manual.examples('workers-remove')
+# With these lines, SIGUSR2 makes the worker print "idle" when the broker has all its PUBACKs, and no further job for it.
+TELLS_IDLE = """
+let quietRounds = 0;
+client.on('connect', () => client.stream.setNoDelay());
+client.on('message', () => (quietRounds = 0));
+process.on('SIGUSR2', async () => {
+    for (quietRounds = 0; quietRounds < 3; quietRounds++) await client.unsubscribeAsync('none');
+    console.log('idle');
+});"""
 
 skip_without('node')
 if not MODULES.exists():
     pytest.skip('scripts/setup installs MQTT.js where node and npm are', allow_module_level=True)
+
+
+class Site(Process):
+    """The broker, a publisher, and the jobs that all workers have printed."""
+
+    def __init__(self, more_lines='', configuration=FOR_WORKERS):
+        self.folder, self.port, self.log, self.done = new_folder(), new_port(), Log(), Log()
+        self.n_orders, self.more_lines, self.configuration = 0, more_lines, configuration
+        (self.folder / 'subscription-filter-settings.json').write_text('{}')
+        self.start()
+
+    def start(self):
+        lines = re.sub(r'/usr/\S+', PLUGIN, self.configuration.replace('/var/lib/mosquitto', str(self.folder)))
+        lines = re.sub('(?m)^(listener|allow_anonymous|password_file|acl_file) .*', '', lines)
+        lines += f'allow_anonymous true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
+        broker = Mosquitto(self.folder, lines + self.more_lines)
+        self.watch(broker, broker.stdout)
+        assert broker.has_started, broker.log
+        self.shop = self.connect('shop')
+
+    def connect(self, name):
+        client = Connection(str(self.folder / 'socket'), name, '')
+        to_close.append(client.socket.close)
+        return client
+
+    def restart(self):
+        self.stop()
+        self.start()
+
+    def save(self):
+        start = len(self.log.lines)
+        self.process.send_signal(signal.SIGUSR1)
+        self.log.await_line('Saving in-memory database', start)
+        self.shop.ping()
+
+    def crash_after_a_save(self):
+        self.save()
+        self.stop(signal.SIGKILL)
+        self.start()
+
+    def run(self, command):
+        arguments = ['sh', '-c', f'exec {command.strip()} -h 127.0.0.1'.replace('11883', str(self.port))]
+        subprocess.run(arguments, cwd=self.folder, env=os.environ | {'PATH': PATH}, check=True, timeout=PATIENCE_S)
+
+    def collect_failures(self, until):
+        self.run(f'{manual.example("workers-failures").strip()} {until}')
+        return (self.folder / 'failed.log').read_text().splitlines()
+
+    def publish(self, *payloads):
+        self.shop.ping(b''.join(mqtt.publication('orders', payload.encode(), [], qos=1) for payload in payloads))
+
+    def order(self, n_jobs, amount=500):
+        """Publish jobs, each after two small orders: strict turns would give all to one of three workers."""
+        payloads = []
+        for value in [10, 20, amount] * n_jobs:
+            self.n_orders += 1
+            payloads.append(json.dumps({'id': self.n_orders, 'amount': value}) + '\n')
+        self.publish(*map(str.strip, payloads))
+        return set(payloads[2::3])
+
+    def await_only(self, jobs):
+        with self.done.changed:
+            self.done.changed.wait_for(lambda: jobs <= set(self.done.lines), PATIENCE_S / 4)
+            assert set(self.done.lines) == jobs
 
 
 class Worker(Process):
