@@ -67,8 +67,9 @@ bool test_check(bool held, const char *file, unsigned line, const char *conditio
         vsnprintf(text + used, sizeof text - (size_t)used, format, arguments);
         va_end(arguments);
     }
-    /* print it now, because the case may crash later */
+    /* Print it now, because the case may crash later. meson test --print-errorlogs shows only stderr. */
     test_note("%s:%u: %s", file, line, text);
+    fprintf(stderr, "%s:%u: %s\n", file, line, text);
     case_failed = true;
     CU_assertImplementation(CU_FALSE, line, text, file, "", fatal ? CU_TRUE : CU_FALSE);
     return false;
