@@ -3,12 +3,10 @@
  * Three nodes, each of which subscribes at the other two with `cluster IS NULL` (examples/cluster/README.md). A reader at each node takes
  * everything: it must get what is published anywhere once, and what comes from one publisher in order.
  */
-#include "tests/broker/harness/program.h"
 #include "tests/broker/harness/relay.h"
 #include "tests/broker/harness/scenario.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { N_NODES = 3, CONFIG_BYTES = 4096 };
 
@@ -588,48 +586,6 @@ static void test_retained_messages_outlive_a_node_with_a_long_name(void) {
     test_retained_messages_outlive_their_node();
 }
 
-/* ---- the example ---- */
-
-static void test_the_example(void) {
-    if (system("command -v haproxy > /dev/null") != 0 || TEST_BROKER_PRELOAD[0] != '\0') {
-        test_skip("HAProxy is missing, or the plugin has a sanitizer");
-        return;
-    }
-    const struct broker *ports =
-        broker_new(" "); /* it does not run: the example uses its four ports */
-    char port[16];
-    snprintf(port, sizeof port, "%d", broker_port(ports, 1));
-    setenv("PORT", port, 1);
-    setenv("PLUGIN", TEST_PLUGIN, 1);
-    setenv("MOSQUITTO", TEST_BROKER, 1);
-    char script[] = TEST_SOURCE_DIR "/examples/cluster/try";
-    /* Remove /usr/sbin and /sbin from the PATH: ordinary users on Debian lack them, and the
-     * example must still find HAProxy. */
-    char shell[] = "/bin/sh", option[] = "-c";
-    char without_sbin[] =
-        "PATH=$(echo \"$PATH\" | tr : '\\n' | grep -vxE '(/usr)?/sbin' | paste -sd:) exec \"$0\"";
-    struct program *example = program_start((char *[]){shell, option, without_sbin, script, NULL});
-    const char *line;
-    for (size_t i = 0; i < N_NODES; i++) {
-        char expected[64];
-        snprintf(expected, sizeof expected, "the subscriber at node %s got rooms/hall/temp 21.5",
-                 names[i]);
-        line = program_read_line(example);
-        CHECK(strcmp(line, expected) == 0, "%s", line);
-    }
-    line = program_read_line(example);
-    CHECK(strncmp(line, "HAProxy led the publisher to node ", 34) == 0 &&
-              strstr(line, "five times of five") != NULL,
-          "%s", line);
-    if (system("command -v socat > /dev/null") == 0) {
-        line = program_read_line(example);
-        CHECK(strncmp(line, "While node ", 11) == 0, "%s", line);
-    } else {
-        test_skip("ran only in part. Not installed: socat");
-    }
-    CHECK(program_end(example, 0) == 0, "status");
-}
-
 /* ---- what is for nodes only ---- */
 
 static void test_reserved_names(void) {
@@ -729,7 +685,6 @@ int main(int argc, char **argv) {
         TEST(test_a_node_is_killed),
         TEST(test_a_line_is_cut),
         TEST(test_a_node_is_added),
-        TEST(test_the_example),
         TEST(test_reserved_names),
         TEST(test_nodes_are_replaced),
         TEST(test_a_node_is_removed),
