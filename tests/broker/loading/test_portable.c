@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define MODULE(libc) TEST_SOURCE_DIR "/build/portable/" libc "/mosquitto_subscription_filter.so"
 
@@ -14,6 +15,11 @@
 static bool build_modules(void) {
     if (system("command -v musl-gcc > /dev/null") != 0) {
         test_skip("musl-gcc is missing; Debian has it in musl-tools");
+        return false;
+    }
+    if (access(TEST_SOURCE_DIR "/.deps/jansson/source", F_OK) != 0 ||
+        access(TEST_SOURCE_DIR "/.deps/mosquitto-source", F_OK) != 0) {
+        test_skip("it needs the sources that scripts/portable --fetch gets");
         return false;
     }
     setenv("MOSQUITTO", TEST_BROKER, 1);
