@@ -182,6 +182,9 @@ def judge(events: list[Event], arrivals: dict[int, float]) -> tuple[float, float
 
 
 def main() -> None:
+    if sys.argv[1:] == ['--help']:
+        print(__doc__)
+        return
     events = make_day()
     log = write_day(events)
     if sys.argv[1:] == ['--log']:

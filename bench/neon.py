@@ -41,6 +41,9 @@ def count(reader: Path, load: Load) -> tuple[float, int]:
 
 
 def main() -> int:
+    if sys.argv[1:] == ['--help']:
+        print(__doc__)
+        return 0
     usual = [name for name, load in LOADS.items() if 'engine' in load.readers and not name.endswith(('-x10', '-60k'))]
     savings = []
     with tempfile.TemporaryDirectory() as folder:

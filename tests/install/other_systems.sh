@@ -28,7 +28,7 @@ test_scripts_that_need_debian_stop_at_once() {
 }
 
 test_package_explains_its_argument() {
-    refused 'such as trixie' "$work/scripts/package" --help
+    refused 'such as trixie' "$work/scripts/package" --release
 }
 
 test_a_cloud_image_names_its_mirror_in_a_file() {
