@@ -60,7 +60,8 @@ bool load_order_other_plugin(char path[LOG_TEXT_BYTES]) {
 
 static int has_name(struct dl_phdr_info *info, size_t size, void *name) {
     (void)size;
-    return info->dlpi_name != NULL && strstr(info->dlpi_name, name) != NULL;
+    const char *file = info->dlpi_name == NULL ? NULL : strrchr(info->dlpi_name, '/');
+    return file != NULL && strstr(file, name) != NULL;
 }
 
 bool load_order_has_plugin(const char *name) {
