@@ -44,7 +44,7 @@ struct refusals_client {
 struct refusals {
     bool publish;                        /* to $SYS */
     uint64_t count;                      /* since the start, or the last resetStats */
-    struct refusal *kept[REFUSALS_KEPT]; /* the oldest first. In a full list, repeated ones make room first */
+    struct refusal *kept[REFUSALS_KEPT]; /* the oldest first. In a full list, old repeated ones make room first */
     uint32_t n_kept;
     struct refusals_client clients[REFUSALS_CLIENTS];
     time_t swept_at_s; /* when their windows were last checked */

@@ -521,6 +521,29 @@ static void test_operators_see_the_last_100(void) {
     }
 }
 
+static void test_a_full_list_names_the_clients_that_were_just_refused(void) {
+    enum { N_OLD = 100, N_NEW = 50 };
+    struct broker *broker = START(SELDOM);
+    struct client *admin = admin_open(broker, "admin");
+    struct client *old = client_open(broker, "old");
+    char text[16];
+    for (int i = 0; i < N_OLD; i++) {
+        snprintf(text, sizeof text, "t%d?x", i);
+        client_subscribe(old, text, 1);
+    }
+    for (int i = 0; i < N_NEW; i++) {
+        snprintf(text, sizeof text, "new%d", i);
+        client_subscribe(client_open(broker, text), "config?x", 1);
+    }
+    const json_t *refused =
+        json_object_get(admin_data(admin, "{'command':'listRefused'}"), "refused");
+    for (int i = 0; i < N_NEW; i++) {
+        const char *listed = text_in(json_array_get(refused, (size_t)i), "client");
+        snprintf(text, sizeof text, "new%d", N_NEW - 1 - i);
+        CHECK(strcmp(listed, text) == 0, "%s instead of %s", listed, text);
+    }
+}
+
 static void test_a_repeated_refusal_pushes_no_other_out(void) {
     struct broker *broker = START(SELDOM);
     struct client *admin = admin_open(broker, "admin");
@@ -601,6 +624,7 @@ int main(int argc, char **argv) {
         TEST(test_a_client_learns_why_through_a_filter),
         TEST(test_nobody_else_sees_refusals),
         TEST(test_operators_see_the_last_100),
+        TEST(test_a_full_list_names_the_clients_that_were_just_refused),
         TEST(test_a_repeated_refusal_pushes_no_other_out),
         TEST(test_client_identifiers_in_the_topic),
         TEST(test_long_subscriptions_are_cut),
