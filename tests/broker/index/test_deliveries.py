@@ -36,6 +36,25 @@ def test_only_matches_arrive_and_are_counted():
         ]
 
 
+@pytest.mark.parametrize('condition', [".text CONTAINS 'pump {:03}'", ".text[*] = 'pump {:03}'", '.text = {}'])
+def test_a_heartbeat_is_not_unknown_but_a_renamed_field_is(condition):
+    with Fleet() as fleet:
+        for k in range(40):
+            fleet.worker(f'c{k}', "cmd?sql:.kind <> 'heartbeat' AND " + condition.format(k))
+        fleet.publish([{'kind': 'heartbeat'}] * 10, 'cmd')
+        assert fleet.control('getStats')['messages']['unknown'] == 0
+        fleet.publish([{'kind': 'log', 'renamed': 'pump 007'}] * 10, 'cmd')
+        assert fleet.control('getStats')['messages']['unknown'] == 10 * 40
+
+
+def test_a_renamed_field_counts_if_only_one_filter_wants_the_message():
+    with Fleet() as fleet:
+        for k in range(40):
+            fleet.worker(f'c{k}', f"cmd?sql:.kind <> '{'log' if k else 'heartbeat'}' AND .text CONTAINS 'pump {k:03}'")
+        fleet.publish([{'kind': 'log', 'renamed': 'pump 000'}] * 10, 'cmd')
+        assert fleet.control('getStats')['messages']['unknown'] >= 10
+
+
 def test_which_subscriptions_are_indexed():
     defaults = [{'name': 'own', 'topic': 'ticks/default', 'filter': '.d=one'}]
     with Fleet(indexed=['cmd', 'ticks/#'], settings={'subscriptions': defaults}) as fleet:
