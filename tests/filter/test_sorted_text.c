@@ -37,6 +37,8 @@ static void test_examples(void) {
         {"sql:a + b = 1 OR a * b = 1", "sql:a * b = 1 OR a + b = 1", true},
         {"sql:a LIKE 'x!y' OR a LIKE 'x!y' ESCAPE '!'",
          "sql:a LIKE 'x!y' ESCAPE '!' OR a LIKE 'x!y'", true},
+        {"sql:a[*] = 1 OR a = 1", "sql:a = 1 OR a[*] = 1", true},
+        {"sql:a[*] = 1", "sql:a = 1", false},
         {"a=1&b=2", "a=2&b=1", false},
         {"a=1&b=2", "sql:b = '2' AND a = '1'", false}, /* SQL reads only the last of several */
         {"tag:x||y", "sql:TAGS IN ('y', 'x')", false},
