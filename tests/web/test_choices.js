@@ -646,6 +646,39 @@ const cases = {
             assert.strictEqual(proposals.find(({name}) => name == 'or')?.filter, wanted);
         }
     },
+    'SQL reads all values of a repeated User Property'() {
+        const add = (topic, zones) =>
+            seen.add({
+                topic,
+                payload: '',
+                properties: zones.map((zone) => ['zone', zone]),
+                attributes: {},
+                bytes: 0,
+                time: 0,
+            });
+        const offered = (filter, name) => {
+            const {proposals} = click(menuAt({topic: '#', filter}, 'hall zone'), 'condition', {
+                relation: '=',
+                value: 'c',
+            });
+            return proposals.find((proposal) => proposal.name == name)?.filter;
+        };
+        add('hall', ['c']);
+        assert.strictEqual(offered("sql:zone[*] = 'a'", 'or'), `sql:zone[*] = 'a' OR "zone"[*] = 'c'`);
+        assert.strictEqual(offered("sql:zone[*] = 'a'", 'replace'), `sql:"zone"[*] = 'c'`);
+        add('stairs', ['a', 'b']);
+        const either = offered('zone=a', 'or');
+        assert.strictEqual(either, `sql:"zone"[*] = 'a' OR "zone"[*] = 'c'`);
+        for (const zones of ['ab', 'cb'])
+            assert.strictEqual(spawnSync(tool, ['match', either, ...[...zones].map((z) => 'zone=' + z)]).status, 0);
+        assert.strictEqual(page.propertyFields(seen.latest.get('stairs'))[0].sql, '"zone"[*]');
+
+        const reading = page.readingOf(`sql:zone[*] = 'a' AND ."b c"[*] = 1 AND .d[n:'e f'].g[*] = 2`);
+        assert.deepStrictEqual(
+            ['zone', '.b%20c', '.d[n:e%20f].g'].map((path) => reading({path})),
+            ['itself', 'inside', 'inside'],
+        );
+    },
     'the same element of a list': checkSameElement,
     'a filter that becomes SQL keeps its meaning': checkClausesInSql,
     'random clicks': clickAtRandom,

@@ -205,6 +205,12 @@ const looseSpelling = (text) =>
  */
 const isNameOf = (name, {path}) => looseSpelling(name) == looseSpelling(path);
 
+/** In SQL, zone[*] reads the field zone. The [*] of a path stays. @param {string} expression of SQL */
+const withoutAllValues = (expression) =>
+    expression.replace(/'[^']*'|(?:"[^"]*"|\[[^\]]*]|[^\s'"[(),=<>!&:])+/g, (word) =>
+        /^[.[$']/.test(word) ? word : word.replace(/\[\*]$/, ''),
+    );
+
 /**
  * A function that says whether a filter reads a field, or something inside it, or ignores it.
  * @param {string} filter
@@ -213,9 +219,11 @@ const isNameOf = (name, {path}) => looseSpelling(name) == looseSpelling(path);
 function readingOf(filter) {
     const except = optionIn(filter, /^except:/) ?? '';
     const ignored = namesIn(except).map(looseSpelling);
-    const text = looseSpelling(filter.replace(except, ''));
+    const isSql = partsOf(filter).dialect == 'sql';
+    const rest = filter.replace(except, '');
+    const text = looseSpelling(isSql ? withoutAllValues(rest) : rest);
     /* In SQL, a hyphen subtracts. In other filters it can be part of a name. */
-    const inName = String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-');
+    const inName = String.raw`\p{L}\p{M}\p{N}_` + (isSql ? '' : '\\-');
     const joinsBefore = new RegExp(`[${inName}.\\]=]$`, 'u');
     const joinsAfter = new RegExp(`^[${inName}.[]`, 'u');
     return ({path}) => {
@@ -284,7 +292,8 @@ function comparisonsOf({conditions, dialect}, field) {
                 isSplit ? text.replace(/\sIS\s+(NOT\s+)?NULL$/i, (_, not) => (not ? '<>null' : '=null')) : text,
                 dialect,
             );
-            const value = found && isNameOf(found.name, field) ? constantIn(found.value, dialect) : undefined;
+            const name = found && (dialect == 'sql' ? withoutAllValues(found.name) : found.name);
+            const value = found && name && isNameOf(name, field) ? constantIn(found.value, dialect) : undefined;
             const isUnfinished = found?.value == '';
             if (!found || value === undefined || (isUnfinished && text != condition)) return [];
             return {relation: isUnfinished ? '' : found.relation, value, condition, before, after};

@@ -45,9 +45,24 @@ function comparedInSql(key, text) {
 /** @param {string} key of a key-value clause */
 const isPathKey = (key) => /^(\$payload|\$)?[.[]/.test(key);
 
+/** The User Properties that are repeated in the last message of some topic. */
+const seenRepeatedNames = () => new Set([...seen.latest.values()].flatMap((message) => [...repeatedNames(message)]));
+
+/**
+ * Let SQL read all values of a User Property if another message repeats it, or if the filter reads them all already.
+ * @param {Field} field
+ * @param {Parts} parts
+ * @returns {Field}
+ */
+function withAllValues(field, {conditions, dialect}) {
+    if (!field.isProperty) return field;
+    const isInFilter = dialect == 'sql' && conditions.some((text) => looseSpelling(text).includes(field.name + '[*]'));
+    return isInFilter || seenRepeatedNames().has(field.name) ? {...field, sql: inSql(field.name, '"') + '[*]'} : field;
+}
+
 /** @param {string} key of a key-value clause */
 function keyInSql(key) {
-    if (!isPathKey(key)) return key.startsWith('$') ? key : inSql(unescapeKv(key), '"');
+    if (!isPathKey(key)) return key.startsWith('$') ? key : propertyInSql(unescapeKv(key), seenRepeatedNames());
     return key.replace(/\.([^.[]+)|\[([^:\]]+):([^\]]*)]/g, (_, member, by, value) => {
         if (member) return '.' + memberInSql(unescapeKv(member));
         return `[${memberInSql(unescapeKv(by))}:${jsonConstantInSql(unescapeKv(value))}]`;
