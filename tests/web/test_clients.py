@@ -2,9 +2,10 @@
 """What the console says about real clients while their messages change."""
 
 import os
+import re
 
 import pytest
-from broker import CONTROL, Client
+from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client
 from connection import Connection
 from page import await_counts, browser, open_page, says, start, texts
 
@@ -56,6 +57,22 @@ def test_each_answer_is_about_the_message_that_is_shown():
     browser.click('nav [data-view=rules]')
     says('#access-verdict', 'denied')
     assert sorted(browser.run('return [...pairs]')) == ['500 ✓', '70 –']
+
+
+def test_a_client_that_the_acl_denies_is_not_said_to_get_the_message():
+    acl = 'topic readwrite #\ntopic readwrite $CONTROL/#\nuser billing\ntopic read invoices\n'
+    broker = start(ANONYMOUS + WEBSOCKETS + 'acl_file {folder}/acl\n', files=[('acl', acl)])
+    billing = Connection(broker.port, 'billing', 'billing')
+    billing.subscribe('orders?.amount>100')
+    open_page(broker.address + '#topic=orders&filter=.amount>100&client=billing', as_tree=True)
+    await_counts()
+    Client(broker).publish([('orders', LARGE)] * 2)
+    says('#verdict', '✓ passes the filter')
+    says('#client-card', '✓ passes its filters If it does not arrive, first check access control')
+    says('#plot-card:not([hidden])', 'passes')
+    billing.ping()
+    assert not billing.inbox
+    assert not re.search('deliver|would arrive', browser.text('[data-view=try].columns'), re.IGNORECASE)
 
 
 def test_an_offline_client_gets_no_green_tick():

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An operator who has only the console sees where messages are lost."""
 
+import re
 import signal
 
 import pytest
@@ -32,12 +33,12 @@ def test_one_renamed_sensor_among_18_stands_out():
     await_counts()
     sensors = Client(broker)
     sensors.publish([(f'plant/dev{i}', '{"temp":30}') for i in range(18)])
-    says('#messages .branch', '18 of 18 topics would arrive')
+    says('#messages .branch', '18 of 18 topics would pass')
     assert 'unreadable' not in browser.text('[data-view=try].columns').lower()
 
     sensors.publish([(f'plant/dev{i}', '{"t":20}' if i == 5 else '{"temp":20}') for i in range(18)] * 2)
     says('#unreadable', '2 unreadable on plant/dev5')
-    says('#messages .branch', '1 unreadable 17 of 18 topics would arrive')
+    says('#messages .branch', '1 unreadable 17 of 18 topics would pass')
     assert texts(SIGNS) == ['–'] * 5 + ['?'] + ['–'] * 12
     check_accessibility()
 
@@ -88,18 +89,21 @@ def test_a_full_queue_is_a_problem_but_the_tests_of_its_limit_are_not():
     open_page(broker.address + '#topic=orders&client=slow')
     says('#client-verdict', '✓ passes its filters')
     browser.wait('drops.lost !== undefined')
-    assert browser.text('#client-warning') == '' and texts('.badge.loss') == []
+    assert 'queue' not in browser.text('#client-card') and texts('.badge.loss') == []
 
     for _ in range(4):
         publisher.publish([('orders', '{"amount":500}')] * 25, qos=1)
         browser.run('return ask("getStats")')  # the console's own queue stays short
     publisher.wait(1)
     dropped = f'has dropped {int(monitor.received()[-1][1]) - n_test_drops} messages for a full queue'
-    says('#client-verdict', '? passes its filters, but its queue may be full')
-    says('#client-warning', dropped)
+    says('#client-reason', dropped)
+    assert browser.text('#client-verdict') == '✓ passes its filters', 'the counter does not say whose queue is full'
+    assert 'access control' in texts('#client-card p')[0]
 
     open_page(broker.address + '#refused', 'document.querySelector(".badge.loss")')  # an operator who comes later
     says('#drops:not([hidden])', dropped)
+    says('#drops', "the console's own connection")
+    assert browser.run('return mqtt.id').startswith(texts('#drops code')[1]), 'the name to look for in the log'
     check_accessibility()
 
 
@@ -118,6 +122,44 @@ def test_a_repeated_refusal_has_one_row():
     open_page(broker.address + '#refused', 'document.querySelector("#refused tr")')
     assert texts('#refused td.code') == ['cart?.id==5 and .n=1', 'orders?.amount=>100']
     says('#refused tr', '150 times web-4 web-3 web-2 and others user shop')
+    assert re.fullmatch(r'\d+ \w+ \d{4}, \d\d:\d\d:\d\d150 times', texts('#refused td')[0]), 'a clock of 24 hours'
+
+
+def test_the_badge_counts_rows_until_the_counters_are_reset():
+    broker = start()
+    for _ in range(3):
+        broker.subscribe('app', *['power?.w=>500'] * 5)
+        broker.subscribe('replacer', 'n?a=1', 'n?b=2')
+    open_page(broker.address + '#filters', 'document.querySelector("#n-refused").textContent')
+    assert browser.text('#n-refused') == '2' and len(texts('#refused tr, #noted tr')) == 2
+
+    browser.click('nav [data-view=refused]')
+    broker.publish('$CONTROL/subscription-filter/v1', '{"commands":[{"command":"resetStats"}]}')
+    browser.wait('document.querySelector("#n-refused").textContent == ""')
+    with pytest.raises(ConnectionError):
+        Client(broker).subscribe('home/+?.t>5')  # a malformed packet has a row, but no counter
+    says('#n-refused', '1')
+
+
+def test_on_a_phone_the_messages_come_before_the_caveats():
+    broker = start()
+    Client(broker).publish([('a', '{"v":1}')], retain=True)
+    open_page(broker.address + '#topic=a&filter=.v>5')
+    says('#caveats', 'does not filter retained messages')
+    says('#verdict', '✓ not filtered')
+    for width, order in (390, '>'), (1280, '<'):
+        browser.look(width, 800)
+        browser.wait(f'$("caveats").getBoundingClientRect().top {order} $("messages").getBoundingClientRect().top')
+        assert browser.text('#caveats')
+
+
+def test_no_dot_covers_the_label_of_a_limit():
+    broker = start()
+    open_page(broker.address + '#topic=a&filter=.v>50')
+    await_counts()
+    Client(broker).publish([('a', f'{{"v":{v}}}') for v in (51, 52, 53, 0, 100)])
+    browser.wait('all("#plot circle").length == 5')
+    assert texts('#plot > :last-child') == ['above 50'], 'SVG paints its last element on top'
 
 
 def test_topics_break_after_a_slash():

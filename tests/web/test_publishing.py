@@ -50,7 +50,7 @@ def test_qos_and_retain_flag():
     check_accessibility()
     for qos, is_retained in (0, False), (2, True), (1, False):
         publish(qos)
-        says('#verdict', 'delivered' if qos == 2 else 'held back')
+        says('#verdict', 'passes' if qos == 2 else 'held back')
         while not witness.inbox:
             witness.read()
         assert [(message.qos, message.retain) for message in witness.take(set())] == [(qos, is_retained)]
@@ -173,7 +173,7 @@ def test_correlation_data_is_clicked_and_published_again():
     click_row('#properties', 'Correlation Data')
     browser.click('[data-choice=condition] button')
     has_value('#filter', '$correlation_data=req-1')
-    says('#verdict', 'delivered')
+    says('#verdict', 'passes')
 
 
 def test_older_plugin_gets_no_correlation_data():

@@ -172,6 +172,7 @@ function textOf(error) {
 
 const count = new Intl.NumberFormat('en').format;
 const clockOf = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
+const dateAndClockOf = new Intl.DateTimeFormat('en-GB', {dateStyle: 'medium', timeStyle: 'medium'}).format;
 
 /**
  * "1 topic", "2,000 topics".

@@ -5,7 +5,6 @@
 'use strict';
 
 const BROKER_DROPS = '$SYS/broker/publish/messages/dropped';
-const RECENT_DROPS_MS = 10 * 60 * 1000;
 const USUAL_TEST_DROPS = 2; /* for the plugin of 1.17.0 or earlier, which runs after an upgrade until the broker restarts */
 
 /** What one connection has learnt. The broker's counter begins at 0 with each start. */
@@ -36,14 +35,10 @@ class Drops {
         return hasRisen;
     }
 
-    get isRecent() {
-        return this.roseAt !== undefined && Date.now() - this.roseAt < RECENT_DROPS_MS;
-    }
-
     /** '' if no message was lost. */
     get sentence() {
         if (!this.lost) return '';
-        const when = this.isRecent ? `, the last at about ${clockOf(this.roseAt)}` : '';
+        const when = this.roseAt ? `, the last at about ${dateAndClockOf(this.roseAt)}` : '';
         return `Since its start, the broker has dropped ${counted(this.lost, 'message')} for a full queue${when}.`;
     }
 }

@@ -50,7 +50,7 @@ function whyEmpty() {
     if (replay?.isCounting) return ['Loading …'];
     if (feed.latest.size == 0) return ['No message has arrived yet.', 'Wait for your devices, or publish an example.'];
     if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic or payload contains this.'];
-    return [input('unreadable-only').checked ? 'No message is unreadable.' : 'No message would be delivered.'];
+    return [input('unreadable-only').checked ? 'No message is unreadable.' : 'No message would pass.'];
 }
 
 /** The messages that have each word of the search in their topic or payload. @param {Message[]} messages */
@@ -64,7 +64,7 @@ function matchingSearch(messages) {
         : messages;
 }
 
-/** The messages that "Delivered only" or "Unreadable only" selects, the oldest first. Undefined: neither is checked. */
+/** The messages that "Passed only" or "Unreadable only" selects, the oldest first. Undefined: neither is checked. */
 function selection() {
     if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])];
     if (input('unreadable-only').checked) return [...(replay?.unreadable.values() ?? [])];
@@ -127,7 +127,7 @@ function treeRows() {
 const isBrowsing = () => feed.topic == '#' && input('topic-search').value.trim() == '';
 
 /**
- * "3 of 12 topics would arrive", and how many are unreadable. A topic whose last message is unreadable does not count as
+ * "3 of 12 topics would pass", and how many are unreadable. A topic whose last message is unreadable does not count as
  * arriving, although earlier ones did.
  * @param {Message[]} messages the last one of each topic
  * @returns {Element[]}
@@ -137,7 +137,7 @@ function arrivalsAmong(messages) {
     if (!replay || input('filter').value.trim() == '') return [make('span', topics)];
     const readable = messages.filter((message) => !replay?.isUnreadable(message));
     const nArriving = readable.filter((message) => replay?.hasArrived(message)).length;
-    const arrivals = make('span', `${count(nArriving)} of ${topics} would arrive`);
+    const arrivals = make('span', `${count(nArriving)} of ${topics} would pass`);
     const nUnreadable = messages.length - readable.length;
     return nUnreadable ? [make('span.flag', `${count(nUnreadable)} unreadable`), arrivals] : [arrivals];
 }
@@ -284,7 +284,7 @@ function talliesOf({all, arrived, unreadable}) {
     const tally = make(
         arrived ? 'span.tally.yes' : 'span.tally.soft',
         `${count(arrived)} of ${count(all)}`,
-        make('span.only-heard', ' delivered'),
+        make('span.only-heard', ' passed'),
     );
     return unreadable ? [make('span.flag', `${count(unreadable)} unreadable`), tally] : [tally];
 }

@@ -164,14 +164,7 @@ function drawPlot(points, results, thresholds) {
         make('svg:text', {x: right, y: clientHeight - 3, 'text-anchor': 'end'}, clockOf(x.max)),
         make('svg:path.raw', lineThrough(points, place)),
         make('svg:path.results', lineThrough(results, place)),
-        ...thresholds.flatMap(({relation, value}) => [
-            make('svg:line.threshold', across(Number(value))),
-            make(
-                'svg:text.threshold',
-                {x: MARGIN.left + 6, y: y.at(Number(value)) + (y.at(Number(value)) < 24 ? 15 : -5)},
-                `${RELATIONS[relation].slice(3)} ${value}`,
-            ),
-        ]),
+        ...thresholds.map(({value}) => make('svg:line.threshold', across(Number(value)))),
         ...points.map((point) => {
             const fate = replay?.fates.get(point.message);
             /* If a message arrives with a result, such as a mean, its own number does not arrive. */
@@ -185,7 +178,15 @@ function drawPlot(points, results, thresholds) {
             return mark(point, wordsFor(fate, point.message).text, shape);
         }),
         ...results.map((point) =>
-            mark(point, 'arrives', make('svg:path.result', {d: `M${place(point)}m0,-6l6,6l-6,6l-6,-6z`})),
+            mark(point, 'passes', make('svg:path.result', {d: `M${place(point)}m0,-6l6,6l-6,6l-6,-6z`})),
+        ),
+        /* The labels come last, so that no dot covers a digit. */
+        ...thresholds.map(({relation, value}) =>
+            make(
+                'svg:text.threshold',
+                {x: MARGIN.left + 6, y: y.at(Number(value)) + (y.at(Number(value)) < 24 ? 17 : -7)},
+                `${RELATIONS[relation].slice(3)} ${value}`,
+            ),
         ),
     ];
 }

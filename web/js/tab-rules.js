@@ -69,7 +69,7 @@ async function showAccess() {
             rules: condition ? [{name: 'new', topic: message.topic, [access]: condition}] : undefined,
             ...describedWhole(message),
         });
-        showVerdict('access-verdict', allowed, allowed ? '✓ allowed' : '– denied');
+        showVerdict('access-verdict', allowed, allowed ? '✓ allowed by the rules' : '– denied');
         showSentences('access-reason', [!allowed && (condition ? reason : `Rule ${rule}: ${reason}`), ...notes]);
     } catch (error) {
         showVerdict('access-verdict', false, '');
