@@ -27,7 +27,7 @@ LEAVE, END_SESSION = manual.examples('workers-remove')
 TELLS_IDLE = """
 let quietRounds = 0;
 client.on('connect', () => client.stream.setNoDelay());
-client.on('message', () => (quietRounds = 0));
+client.on('packetreceive', ({cmd}) => cmd === 'unsuback' || (quietRounds = 0));
 process.on('SIGUSR2', async () => {
     for (quietRounds = 0; quietRounds < 3; quietRounds++) await client.unsubscribeAsync('none');
     console.log('idle');
