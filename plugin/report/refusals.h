@@ -64,7 +64,8 @@ void refusals_deinit(struct refusals *refusals);
 void refusals_add(struct refusals *refusals, const char *client_id, const char *username, const char *subscription,
                   const struct sf_error *error);
 
-/* Whether a client has had those five. A correction, which costs far more than a refusal, is then left out. */
+/* Whether a client has had those five. A correction, which costs far more than a refusal, is then left out,
+ * unless the list has one already. */
 bool refusals_is_muted(const struct refusals *refusals, const char *client_id);
 
 /* The broker has closed the connection of a client after a malformed packet. That may have been a SUBSCRIBE to home/#?x=1,

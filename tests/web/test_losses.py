@@ -5,7 +5,7 @@ import re
 import signal
 
 import pytest
-from broker import ANONYMOUS, WEBSOCKETS, Client
+from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client
 from connection import Connection
 from page import await_counts, browser, check_accessibility, open_page, says, start, texts, try_filter
 
@@ -134,11 +134,29 @@ def test_the_badge_counts_rows_until_the_counters_are_reset():
     assert browser.text('#n-refused') == '2' and len(texts('#refused tr, #noted tr')) == 2
 
     browser.click('nav [data-view=refused]')
+    says('#refused tr', '15 times app power?.w=>500 a second operator; write .w>=500')
     broker.publish('$CONTROL/subscription-filter/v1', '{"commands":[{"command":"resetStats"}]}')
     browser.wait('document.querySelector("#n-refused").textContent == ""')
     with pytest.raises(ConnectionError):
         Client(broker).subscribe('home/+?.t>5')  # a malformed packet has a row, but no counter
     says('#n-refused', '1')
+
+
+def test_a_broken_payload_is_not_the_mistake_of_a_filter():
+    files = [('config', '{"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}')]
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/config\n', files=files)
+    broken = {f'nan{i}?.t>5': '{"t":nan}' for i in range(11)}  # the eleventh gets only the note on all its messages
+    broken |= {'comma?.t>5': '{"t":"21,5"}', 'spBv1.0/g/NDATA/n?get:.&kv:.metrics.t>5': 'garbage'}
+    payloads = broken | {'misspelt?.t>5': '{"T":21}'}
+    client = Client(broker)
+    for subscription in payloads:
+        client.subscribe(subscription)
+    for _ in range(30):
+        client.publish([(subscription.split('?')[0], payload) for subscription, payload in payloads.items()])
+    open_page(broker.address + '#refused', 'document.querySelector("#noted tr")')
+    assert texts('#noted td.code') == ['misspelt?.t>5']
+    assert sorted(texts('#unread-card:not([hidden]) td.code')) == sorted(broken)
+    says('#n-refused', '14')
 
 
 def test_on_a_phone_the_messages_come_before_the_caveats():

@@ -124,3 +124,13 @@ def test_no_time_goes_into_corrections_that_the_client_is_not_told() -> None:
         with pytest.raises(ConnectionError):
             client.subscribe(f't?.a={n} or .b=1', 1)
     assert str(broker.control('listRefused')).count('; write sql:') == broker.log().count('; write sql:') == 5
+
+
+def test_a_repeated_refusal_keeps_its_correction() -> None:
+    broker = PluginBroker(CONTROL)
+    client = broker.add_client('c')
+    for _ in range(8):
+        with pytest.raises(ConnectionError):
+            client.subscribe('t?.power=>500', 1)
+    texts = [refusal['text'] for refusal in broker.control('listRefused')['refused']]
+    assert texts == ['a second operator; write .power>=500'] * 8
