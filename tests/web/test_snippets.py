@@ -10,6 +10,7 @@ import subprocess
 import time
 import tomllib
 from pathlib import Path
+from urllib.parse import urlencode
 
 import manual
 import pytest
@@ -338,6 +339,22 @@ def test_programs_with_the_filter_first():
     Client(broker).publish([('a/b', '{"unit":"m/s"}')])
     for program in programs:
         program.prints(re.escape('?.unit=m%2Fs/a/b {"unit":"m/s"}'))
+
+
+@pytest.mark.parametrize('mistake', ['.id=12,56,78&.unit=km/h', '.id === 56 and .unit === "km/h"'])
+def test_a_proposal_for_a_prefix_can_be_pasted_into_the_filter_field(mistake):
+    broker = start()
+    client = Client(broker)
+    message = ('t', '{"id":56,"unit":"km/h"}')
+    client.publish([message], retain=True)
+    open_page(broker.address + '#' + urlencode({'topic': 't', 'filter': mistake, 'first': 'true'}))
+    says('#summary', '; write ')
+    [proposal] = re.findall("; write (sql:.*?')(?: ·|$)", browser.text('#summary'))
+    open_page(broker.address + '#' + urlencode({'topic': 't', 'filter': proposal, 'first': 'true'}))
+    says('#result', "'km%2Fh'/t")
+    client.subscribe(json.loads(snippet('Trigger or entity')))
+    client.publish([message])
+    assert client.received()
 
 
 def test_rows_that_need_the_prefix_say_where_it_is_refused():

@@ -40,6 +40,14 @@ function escapePrefix(filter) {
     });
 }
 
+/**
+ * The plugin's advice on a subscription, for the filter field. That takes a slash as it is, because escapePrefix follows.
+ * The sentence "write %2F for a /" stays.
+ * @param {string} advice
+ * @param {Subscription} subscription
+ */
+const forFilterField = (advice, {hasPrefix}) => (hasPrefix ? advice.replace(/%2F(?! for a )/g, '/') : advice);
+
 /** @typedef {ReturnType<typeof subscriptionOf>} Subscription */
 
 /**
