@@ -20,7 +20,7 @@ int disk_sync_begin(struct disk_sync *sync, int fd) {
     keep_no_idle_thread();
     sync->request = (struct aiocb){.aio_fildes = fd, .aio_sigevent.sigev_notify = SIGEV_NONE};
     sync->is_running = aio_fsync(O_DSYNC, &sync->request) == 0;
-    return sync->is_running ? 0 : errno;
+    return sync->is_running ? 0 : EAGAIN; /* glibc passes on the error of pthread_create, such as EPERM */
 }
 
 int disk_sync_end(struct disk_sync *sync) {

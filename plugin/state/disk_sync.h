@@ -14,6 +14,7 @@ struct disk_sync {
     bool is_running;
 };
 
+/* EAGAIN: no thread can be started, for whatever reason. Errors of the disk come from disk_sync_end. */
 int disk_sync_begin(struct disk_sync *sync, int fd);
 
 /* The result of a sync that was begun, without waiting. EINPROGRESS: it is still running. */
