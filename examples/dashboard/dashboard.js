@@ -20,8 +20,9 @@ function conditionFor(where) {
 
 /** @param {string} topic @param {Where[]} wheres */
 function subscriptionFor(topic, wheres) {
-    const condition = [...new Set(wheres.map(conditionFor))].sort().join(' OR ') || 'FALSE';
-    // IS NOT FALSE also delivers the messages that lack these fields, such as deletions.
+    const condition = [...new Set(wheres.map(conditionFor))].sort().join(' OR ') || '$payload_bytes = 0';
+    // IS NOT FALSE also delivers the messages that lack these fields, such as deletions. Even a tab without
+    // widgets needs deletions, because an older state may still be on its way when it adds a widget.
     return `${topic.replace(/[%?]|[#+]$/g, encodeURIComponent)}?sql:(${condition}) IS NOT FALSE`;
 }
 
