@@ -55,6 +55,10 @@ const char *sf_relation_name(enum sf_relation relation) {
     return "?";
 }
 
+const char *sf_kv_operator(enum sf_relation relation) {
+    return relation == (SF_LESS | SF_GREATER) ? "!=" : sf_relation_name(relation);
+}
+
 const struct sf_operator *sf_node_simplest_operator(const struct sf_node *node,
                                                     struct sf_text *operand_out) {
     static const char *const words[2][2] = {{NULL, "STARTSWITH"}, {"ENDSWITH", "CONTAINS"}};

@@ -47,6 +47,9 @@ const struct sf_operator *sf_operator_find(struct sf_text word);
 /* The word for a relation: "=", "<>", "<", "<=", ">" or ">=". */
 const char *sf_relation_name(enum sf_relation relation);
 
+/* How kv writes a relation. */
+const char *sf_kv_operator(enum sf_relation relation);
+
 /* The operator that runs a LIKE or TEXT node, and its right operand: LIKE 'abc%' is STARTSWITH 'abc'. NULL: it is an
  * equality. */
 const struct sf_operator *sf_node_simplest_operator(const struct sf_node *node,
