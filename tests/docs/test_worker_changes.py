@@ -216,6 +216,14 @@ def test_a_catch_all_inside_the_group_takes_jobs():
     assert fleet.undone() == {50, 150}
 
 
+@only_long
+def test_the_last_worker_for_large_orders_must_stay():
+    fleet = fleet_of(SMALL, LARGE)
+    fleet.leave('w2')
+    fleet.finish()
+    assert fleet.undone() == {150, 500}
+
+
 PER_FILTER = FOR_WORKERS.replace('per_name', 'per_filter')
 
 
