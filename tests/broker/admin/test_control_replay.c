@@ -114,20 +114,20 @@ static void check_reasons(const char *key, const struct reason_row *rows, size_t
 static void test_options_say_why_they_hold_back(void) {
     static const struct reason_row rows[] = {
         {"changed:[0]&by:0.2", "[22.82]|[22.7]|[22.9]", 2,
-         "[0]: 22.9 differs by 0.08 from 22.82, the last value delivered"},
+         "[0]: 22.9 differs by 0.08 from 22.82, the last value that passed"},
         {"changed:[0]&by:10%", "[100]|[200]|[190]", 2,
-         "[0]: 190 differs by 10 from 200, the last value delivered"},
+         "[0]: 190 differs by 10 from 200, the last value that passed"},
         {"changed:[0],[1],[2]&by:1", "[true,2,3]|[true,2.5]", 1,
-         "[0] is the same as the last value delivered; [1]: 2.5 differs by 0.5 from 2, the last "
-         "value delivered"},
+         "[0] is the same as the last value that passed; [1]: 2.5 differs by 0.5 from 2, the last "
+         "value that passed"},
         {"changed:[0],[1],[2],[3],[4]", "[1,2,3,4,5]|[1,2,3,4,5]", 1,
-         "[0] is the same as the last value delivered; [1] is the same as the last value "
-         "delivered; "
-         "[2] is the same as the last value delivered; and so on"},
+         "[0] is the same as the last value that passed; [1] is the same as the last value "
+         "that passed; "
+         "[2] is the same as the last value that passed; and so on"},
         {"changed:[0]", "[1]|offline", 1, "it has none of the fields that changed: compares"},
-        {"changed", "ON|ON", 1, "it is the same as the last message delivered"},
+        {"changed", "ON|ON", 1, "it is the same as the last message that passed"},
         {"changed&except:[0]", "[1,5]|[2,5]", 1,
-         "apart from the fields of except:, it is the same as the last message delivered"},
+         "apart from the fields of except:, it is the same as the last message that passed"},
         {"get:[1]", "[1]", 0, "it has none of the fields that get: asks for"},
         {"becomes&[0]>5", "[6]|[7]", 1, "the alarm is already raised"},
         {"becomes&[0]>5", "[6]|[1]", 1, ""},
@@ -139,7 +139,7 @@ static void test_options_say_why_they_hold_back(void) {
         {"every:1m", "1|2|3", 1, "while it waited, a newer message replaced it"},
         {"every:1m", "1|2|3", 2, ""},
         {"every:1m&changed", "1|2|1", 2,
-         "at the end of its wait, it did not count as changed from the last message delivered"},
+         "at the end of its wait, it did not count as changed from the last message that passed"},
         {"silent:1m", "1|2", 0, "another message followed in time, so there is no alarm"},
         {"silent:1m", "1||2", 0, "while it waited, an empty retained message retired the topic"},
         {"silent:1m", "1||2", 1, "an empty retained message retires its topic, and is no alarm"},
@@ -165,7 +165,7 @@ static void test_options_say_why_they_deliver(void) {
         {"[0]>5", "[6]", 0, ""},
         {"get:[0]", "[6]", 0, ""},
         {"changed", "ON", 0, "there is no earlier message to compare it with"},
-        {"changed", "ON|OFF", 1, "it differs from the last message delivered"},
+        {"changed", "ON|OFF", 1, "it differs from the last message that passed"},
         {"changed", "ON|ON", 1, ""},
         {"changed", "ON||ON", 1, "an empty retained message retires its topic, and never waits"},
         {"changed&refresh:1s", "ON|ON", 1,
@@ -199,7 +199,7 @@ static void test_reasons_name_only_the_messages_of_the_replay(void) {
     const json_t *results =
         json_object_get(replay_payloads(admin, "changed:[0]&by:9999", "[1]|[2]"), "results");
     const char *reason = text_in(json_array_get(results, 1), "optionsReason");
-    CHECK(strcmp(reason, "[0]: 2 differs by 1 from 1, the last value delivered") == 0, "%s",
+    CHECK(strcmp(reason, "[0]: 2 differs by 1 from 1, the last value that passed") == 0, "%s",
           reason);
 }
 
