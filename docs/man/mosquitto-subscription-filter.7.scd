@@ -47,7 +47,7 @@ _topic-filter_*?*_expression_. There too, write *%2F* for a slash in the express
 	A User Property. If a message has several of this name, key-value reads them all, and SQL the last.
 *name[\*]*
 	In SQL, any of them, as in *zone[\*] IN ('a','c')*. It takes comparisons with a literal, IN, LIKE, CONTAINS, STARTSWITH and ENDSWITH.
-	With *<>* or NOT, no value may fit.
+	With *<>* or NOT, the test passes only if none of the values matches.
 *$topic*, *$topic[*_n_*]*, *$qos*, *$retain*, *$payload_bytes*, *$content_type*, *$response_topic*, *$correlation_data*
 	System attributes.
 
