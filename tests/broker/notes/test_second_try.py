@@ -134,3 +134,24 @@ def test_a_repeated_refusal_keeps_its_correction() -> None:
             client.subscribe('t?.power=>500', 1)
     texts = [refusal['text'] for refusal in broker.control('listRefused')['refused']]
     assert texts == ['a second operator; write .power>=500'] * 8
+
+
+def listed_reason(broker: PluginBroker, subscription: str) -> str:
+    """The same client is refused each time, so the sixth refusal is not logged."""
+    with pytest.raises(ConnectionError):
+        broker.publisher.subscribe(subscription, 1)
+    return str(broker.control('listRefused')['refused'][0]['text'])
+
+
+def test_a_repeated_refusal_names_the_limit_that_is_in_force() -> None:
+    broker = PluginBroker(CONTROL, config={})
+    for limit in [10] * 5 + [12]:
+        broker.write_config({'max_expression_bytes': limit})
+        broker.reload_files()
+        assert f'at most {limit} bytes' in listed_reason(broker, 't?.temperature>25')
+
+
+def test_a_long_subscription_keeps_its_own_reason() -> None:
+    broker = PluginBroker(CONTROL)
+    for n in range(6):
+        assert f'unexpected b{n};' in listed_reason(broker, 't' * 5000 + f'?sql:a b{n}')
