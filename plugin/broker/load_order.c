@@ -60,8 +60,9 @@ bool load_order_other_plugin(char path[LOG_TEXT_BYTES]) {
 
 static int has_name(struct dl_phdr_info *info, size_t size, void *name) {
     (void)size;
-    const char *file = info->dlpi_name == NULL ? NULL : strrchr(info->dlpi_name, '/');
-    return file != NULL && strstr(file, name) != NULL;
+    const char *path = info->dlpi_name == NULL ? "" : info->dlpi_name;
+    const char *slash = strrchr(path, '/');
+    return strstr(slash == NULL ? path : slash, name) != NULL;
 }
 
 bool load_order_has_plugin(const char *name) {
