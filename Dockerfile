@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The official image of Mosquitto with the plugin, mosquitto_filter and the web console (docs/guide/install.md, "Docker").
+# The official image of Mosquitto with the plugin, mosquitto_filter and the web console (docs/how-to/docker.md).
 
 ARG BUILDER=docker.io/library/debian:13-slim
 ARG BROKER=docker.io/library/eclipse-mosquitto:2.1-alpine

@@ -61,7 +61,7 @@ def code_spans(text: str) -> list[str]:
 
 
 def recommended_configuration() -> str:
-    """The first two blocks of docs/guide/operations.md."""
+    """Production's configuration, with the line for alarms."""
     return example('operations-configuration') + example('operations-addition')
 
 

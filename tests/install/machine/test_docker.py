@@ -42,7 +42,7 @@ def check_console(machine):
 
 def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):
     check_console(machine)
-    [conf], _, [restart], [logs] = read_column('install-places', 'docker')
+    [conf], _, [restart], [logs] = read_column('docker-places', 'docker')
     [config_file], [setting, above], [reload] = read_column('config-file-steps', 'docker')
     machine.append(config_file, '{}')
     machine.edit(conf, f'^{above} .*', rf'&\n{setting}')
