@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/formats/proto_set.h"
 
+#include "common/util/log_text.h"
 #include "filter/base/hash.h"
 
 #include <errno.h>
@@ -82,7 +83,7 @@ static void read_exactly(int fd, char *bytes, size_t left, struct fault *fault) 
 static size_t size_of(int fd, struct fault *fault) {
     struct stat status;
     if (fd < 0 || fstat(fd, &status) != 0) {
-        fault_set(fault, "%s", strerror(errno));
+        fault_set(fault, "%s", log_file_error(errno));
     } else if (!S_ISREG(status.st_mode)) {
         fault_set(fault, "it is not a regular file");
     } else if (status.st_size == 0) {
