@@ -348,6 +348,33 @@ static void test_json_reads_what_is_made_to_be_slow(void) {
     check_repeated("", "1", 100000, "e-200000", "", 0, true);
 }
 
+/* The reader stops remembering names in such an object, and must find the last members all the same. */
+static void test_json_reads_the_end_of_an_object_with_thousands_of_names(void) {
+    static const struct {
+        const char *end;
+        bool is_json;
+    } rows[] = {
+        {"\"a\":1}", true},
+        {"\n  \"\\u0061\" : {\"b\": [1, 2]}, \"b\": \"x\"}", true},
+        {"\"a\":1,\"b\":2,\"a\":{\"a\":3}}", true},
+        {"\"a\" 1}", false},
+        {"a:1}", false},
+        {"\"a", false},
+    };
+    static char text[60000];
+    size_t start = (size_t)snprintf(text, sizeof text, "{\"b\":0,");
+    for (int i = 0; start < sizeof text - 100; i++) {
+        start += (size_t)snprintf(text + start, sizeof text - start, "\"value%d\":0,", i);
+    }
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        snprintf(text + start, sizeof text - start, "%s", rows[i].end);
+        bool is_json = false;
+        const char *wrong = json_disagreement(text, strlen(text), &is_json);
+        CHECK(wrong == NULL, "%s: %s", rows[i].end, wrong);
+        CHECK(is_json == rows[i].is_json, "%s", rows[i].end);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_json_is_what_rfc_8259_says),
@@ -356,6 +383,7 @@ int main(int argc, char **argv) {
         TEST(test_json_has_no_nul),
         TEST(test_json_agrees_with_jansson_on_random_documents),
         TEST(test_json_reads_what_is_made_to_be_slow),
+        TEST(test_json_reads_the_end_of_an_object_with_thousands_of_names),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
