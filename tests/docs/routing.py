@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What docs/guide/clients.md promises to a program with a callback for each subscription.
+"""What docs/how-to/prefixes.md promises to a program with a callback for each subscription.
 
 Such a program prints a line for each call: the callback's name, the real topic and the payload.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Follows docs/guide/clients.md: examples/clients/callbacks.py, the spellings, and the real topic."""
+"""Follows docs/how-to/prefixes.md and docs/guide/clients.md: examples/clients/callbacks.py, the spellings, and the real topic."""
 
 import sys
 

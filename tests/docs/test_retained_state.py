@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What Filters, Bridges and Production say about filters on retained state."""
+"""What Filters, Clients, Bridges and Production say about filters on retained state."""
 
 import json
 
@@ -9,6 +9,7 @@ from cases import to_close
 from plugin_broker import PluginBroker
 
 SETTINGS = 'plugin_opt_retained filter\n'
+RETAIN_HANDLING_1 = 0x10
 
 
 def state(site, status):
@@ -43,6 +44,29 @@ def test_a_filter_on_the_status_keeps_recovered_and_deleted_devices():
         report(broker, device, later)
     assert list(update({}, client)) == ['1', '2']
     assert fresh_table(broker, 'plant/+/state?.status=fault') == {}
+
+
+def test_only_a_filter_that_asks_for_deletions_gets_them():
+    broker = PluginBroker(SETTINGS)
+    plain = broker.add_client('plain', 'offers/%2B?.region=north')
+    asking = broker.add_client('asking', manual.example('filters-deletions').strip())
+    north = b'{"region":"north"}'
+    for topic, payload in ('offers/1', north), ('offers/2', b'{"region":"south"}'):
+        broker.publisher.publish(topic, payload, b'', retain=True, qos=1)
+    assert [message.payload for message in plain.messages()] == [north]
+    assert [message.payload for message in asking.messages()] == [north, b'', b'']
+
+
+def test_a_changed_filter_judges_no_queued_message_and_gets_retained_ones_only_with_retain_handling_0():
+    broker = PluginBroker(SETTINGS)
+    broker.add_client('page', 'plant/+/state?.site=north').leave()
+    for site in 'north', 'south', 'west':
+        report(broker, site, state(site, 'ok'))
+    client = broker.add_client('page')
+    client.subscribe('plant/+/state?.site=south', 1 | RETAIN_HANDLING_1)
+    assert list(update({}, client)) == ['north']
+    client.subscribe('plant/+/state?.site=west', 1)
+    assert list(update({}, client)) == ['west']
 
 
 def test_a_table_is_right_after_a_bypass_if_it_is_rebuilt_or_tests_the_fields():

@@ -21,7 +21,7 @@ struct manual_block *manual_examples(const char *name);
 /* The text of the only block with this name. */
 char *manual_example(const char *name);
 
-/* The recommended configuration of docs/guide/operations.md, for a test that has its own plugin settings, listeners,
+/* The recommended configuration of docs/how-to/alarms.md, for a test that has its own plugin settings, listeners,
  * logins and folder. */
 char *manual_recommended_lines(void);
 
