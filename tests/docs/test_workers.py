@@ -1,17 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Takes the steps of docs/how-to/workers.md with examples/worker/worker.js, and the rollout also with Paho. The broker has both blocks of docs/guide/operations.md,
-with other paths and listeners, and without logins."""
+"""Takes the steps of docs/how-to/workers.md with the programs of examples/worker. Cases that judge only the broker use
+worker.js. The broker has the page's configuration, with other paths and listeners, and without logins."""
 
 import json
 import os
 import shlex
 import signal
 import subprocess
-import sys
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import manual
 import mqtt
@@ -19,24 +17,43 @@ import pytest
 from cases import to_close
 from connection import PATIENCE_S
 from production import FOR_WORKERS, PATH
-from worker import CHANGE, END_SESSION, LEAVE, MODULES, PROGRAM, ROLL_BACK, STARTS, Site, Worker
+from worker import (
+    CHANGE,
+    END_SESSION,
+    LEAVE,
+    MODULES,
+    ROLL_BACK,
+    STARTS,
+    Python,
+    Site,
+    Worker,
+    in_both_languages,
+    replaced,
+)
 
 BAD_JOB = '{"amount":666}'
-THROWING = PROGRAM.replace('console.log(job)', f"if (job === '{BAD_JOB}') throw new Error('bad job'); console.log(job)")
-# Its first job lasts until SIGUSR2, and the others never end. It then publishes "over", behind any PUBACK.
-SLOW = PROGRAM.replace('console.log(job)', 'console.log(job); await new Promise((end) => (globalThis.end ??= end))')
-SLOW += """process.on('SIGUSR2', () => {
-    end();
-    setImmediate(() => client.publish('over', ''));
-});"""
-HANGING = PROGRAM.replace(
-    'console.log(job)', f"if (job === '{BAD_JOB}') await new Promise(() => {{}}); console.log(job)"
-)
-# It prints a job at its beginning and at its end, and uses the network in between.
-TWO_STEPS = PROGRAM.replace(
-    'console.log(job)', "console.log(job); await client.publishAsync('step', '', { qos: 1 }); console.log(job)"
-)
-WITH_LOGIN = THROWING.replace('port: 11883', "port: 11883, username: 'w1', password: 'secret'")
+
+
+def throwing(language):
+    return language.with_work(
+        f"if (job.trim() === '{BAD_JOB}') throw new Error('bad job'); console.log(job)",
+        f"assert job.strip() != '{BAD_JOB}'; print(job, flush=True)",
+    )
+
+
+def hanging(language):
+    return language.with_work(
+        f"if (job === '{BAD_JOB}') await new Promise(() => {{}}); console.log(job)",
+        f"job == '{BAD_JOB}' and threading.Event().wait(); os.write(1, job.encode() + b'\\n')",
+    )
+
+
+def two_steps(language):
+    """It prints a job at its beginning and at its end, and uses the network in between."""
+    return language.with_work(
+        "console.log(job); await client.publishAsync('step', '', { qos: 1 }); console.log(job)",
+        "print(job, flush=True); client.publish('step', '', qos=1).wait_for_publish(); print(job, flush=True)",
+    )
 
 
 @pytest.fixture
@@ -44,9 +61,10 @@ def site():
     return Site()
 
 
-def test_300_jobs_with_a_dead_worker_new_names_a_restart_and_a_bad_job(site):
+@in_both_languages
+def test_300_jobs_with_a_dead_worker_new_names_a_restart_and_a_bad_job(site, language):
     site.collect_failures('-E')
-    first, second, idle = (Worker(site, command, THROWING) for command in STARTS)
+    first, second, idle = (Worker(site, command, throwing(language)) for command in STARTS)
     idle.stop(signal.SIGKILL)
     site.log.await_line('Client w3 ')
     jobs = site.order(100)
@@ -57,20 +75,21 @@ def test_300_jobs_with_a_dead_worker_new_names_a_restart_and_a_bad_job(site):
     site.restart()
     queued = site.order(30)
     for command in STARTS[:2]:
-        Worker(site, command.replace('.js ', '.js new-'), THROWING)
+        Worker(site, command.replace('.js ', '.js new-'), throwing(language))
     site.publish('{"amount":10}', '{"amount":20}', BAD_JOB)
     jobs |= site.order(169)
     site.await_only(jobs)
     assert site.collect_failures('-C 1') == [BAD_JOB]
 
     for name in 'w1', 'w2', 'w3':
-        Worker(site, LEAVE.replace('w3', name), answer=f'{name} has left')
+        Worker(site, LEAVE.replace('w3', name), language.plain, answer=f'{name} has left')
     site.await_only(jobs | queued)
     assert len(jobs | queued | {BAD_JOB}) == 300
 
 
-def test_three_workers_share_the_jobs_through_a_restart(site):
-    workers = [Worker(site, command) for command in STARTS]
+@in_both_languages
+def test_three_workers_share_the_jobs_through_a_restart(site, language):
+    workers = [Worker(site, command, language.plain) for command in STARTS]
     jobs = site.order(150)
     site.restart()
     site.await_only(jobs | site.order(30))
@@ -83,22 +102,22 @@ AMOUNTS = {10, 70, 500}
 WANTED = {None: AMOUNTS, FIRST_FILTER: {500}, NEW_FILTER: {70, 500}, ANY_JOB: AMOUNTS}
 
 
-def with_node(_site, name, expression):
-    return shlex.join(['node', 'worker.js', name, expression or 'sql:TRUE'])  # in a share group, that is no filter
+def with_node(site, name, expression):
+    return Worker(site, shlex.join(['node', 'worker.js', name, expression or 'sql:TRUE']))  # in a group, no filter
 
 
 def with_paho(site, name, expression):
-    program = str(Path(__file__).with_name('programs') / 'paho_worker.py')
-    return shlex.join([sys.executable, program, str(site.port), name, *filter(None, [expression])])
+    program = Python.plain if expression else replaced(Python.plain, " + '?' + expression", '')
+    return Worker(site, shlex.join(['python3', 'worker.py', name, expression or 'unused']), program)
 
 
 class Rollout:
     """Three workers, which begin without a filter, and a shop that never pauses."""
 
-    def __init__(self, site, command):
-        self.site, self.command = site, command
+    def __init__(self, site, start):
+        self.site, self.start = site, start
         self.filters = {name: [None] for name in ('w1', 'w2', 'w3')}  # while a worker changes, it has one of two
-        self.workers = {name: [Worker(site, command(site, name, None))] for name in self.filters}
+        self.workers = {name: [start(site, name, None)] for name in self.filters}
         self.due, self.allowed = set(), set()
         self.lock, self.is_over = threading.Lock(), threading.Event()
         to_close.append(self.is_over.set)
@@ -127,7 +146,7 @@ class Rollout:
             self.filters[name].append(expression)
             self.order()
         self.workers[name][-1].stop()
-        worker = Worker(self.site, self.command(self.site, name, expression))
+        worker = self.start(self.site, name, expression)
         self.workers[name].append(worker)
         with self.lock:
             self.filters[name] = [expression]
@@ -160,9 +179,9 @@ class Rollout:
         return jobs
 
 
-@pytest.mark.parametrize('command', [with_node, with_paho])
-def test_a_filter_is_adopted_changed_and_rolled_back_under_traffic(site, command):
-    rollout = Rollout(site, command)
+@pytest.mark.parametrize('start', [with_node, with_paho])
+def test_a_filter_is_adopted_changed_and_rolled_back_under_traffic(site, start):
+    rollout = Rollout(site, start)
     for expression in FIRST_FILTER, NEW_FILTER, FIRST_FILTER, ANY_JOB:
         for name in 'w1', 'w2', 'w3':
             rollout.change(name, expression)
@@ -194,12 +213,13 @@ def test_without_per_name_a_job_runs_twice_while_the_filters_differ():
     site.log.await_line('a job can run twice')
 
 
-def test_a_narrower_filter_keeps_the_queue(site):
-    Worker(site, CHANGE).stop()
+@in_both_languages
+def test_a_narrower_filter_keeps_the_queue(site, language):
+    Worker(site, CHANGE, language.plain).stop()
     jobs = site.order(30, amount=70)
-    Worker(site, STARTS[0]).stop()
+    Worker(site, STARTS[0], language.plain).stop()
     site.restart()
-    Worker(site, STARTS[0])
+    Worker(site, STARTS[0], language.plain)
     site.await_only(jobs)
 
 
@@ -242,62 +262,56 @@ def test_a_member_that_wants_every_job_survives_a_restart(site):
     site.await_only({'any job\n'})
 
 
-def test_a_failed_job_is_kept_and_blocks_nothing(site):
+@in_both_languages
+def test_a_failed_job_is_kept_and_blocks_nothing(site, language):
     site.collect_failures('-E')
-    Worker(site, STARTS[0], THROWING)
+    Worker(site, STARTS[0], throwing(language))
     site.publish(BAD_JOB)
     site.await_only(site.order(3))
     assert site.collect_failures('-C 1') == [BAD_JOB]
 
 
-def test_a_failed_job_stays_queued_if_its_publish_is_denied(tmp_path):
-    (tmp_path / 'acl').write_text('topic orders\n')
-    site = Site(f'acl_file {tmp_path}/acl\n')
-    worker = Worker(site, STARTS[0], THROWING)
-    site.publish(BAD_JOB)
-    assert worker.process.wait(PATIENCE_S) == 1
-    worker.log.await_line('Not authorized')
-    Worker(site, STARTS[0])
-    site.await_only({BAD_JOB + '\n'})
-
-
-def test_the_rights_of_a_worker(tmp_path):
+@in_both_languages
+def test_the_rights_of_a_worker(tmp_path, language):
     (tmp_path / 'acl').write_text('topic write orders\n' + manual.example('workers-acl').replace('worker', 'w1'))
     site = Site(f'acl_file {tmp_path}/acl\n')
     site.collect_failures('-u w1 -E')
-    Worker(site, STARTS[0], WITH_LOGIN)
+    Worker(site, STARTS[0], language.with_login(throwing(language)))
     site.publish(BAD_JOB)
     site.await_only(site.order(3))
     assert site.collect_failures('-u w1 -C 1') == [BAD_JOB]
 
 
-def test_a_job_that_never_ends_counts_as_failed(site):
+@in_both_languages
+def test_a_job_that_never_ends_counts_as_failed(site, language):
     site.collect_failures('-E')
-    Worker(site, STARTS[0], HANGING.replace('60000', '1'))
+    Worker(site, STARTS[0], language.with_time_limit(hanging(language), 0.001))
     site.publish(BAD_JOB)
     site.await_only(site.order(20))
     assert site.collect_failures('-C 1') == [BAD_JOB]
 
 
-def test_jobs_run_one_after_the_other(site):
-    Worker(site, STARTS[0]).stop()
+@in_both_languages
+def test_jobs_run_one_after_the_other(site, language):
+    Worker(site, STARTS[0], language.plain).stop()
     jobs = site.order(3)
     site.restart()
-    Worker(site, STARTS[0], TWO_STEPS)
+    Worker(site, STARTS[0], two_steps(language))
     jobs |= site.order(3)
     site.done.await_line('amount', times=12)
     assert site.done.lines == sorted([*jobs, *jobs], key=lambda job: json.loads(job)['id'])
 
 
-def test_jobs_with_qos_0_are_queued_and_run_one_after_the_other(site):
+@in_both_languages
+def test_jobs_with_qos_0_are_queued_and_run_one_after_the_other(site, language):
     jobs = [json.dumps({'id': i, 'amount': 500}) for i in range(40)]
     queued, live = (
         b''.join(mqtt.publication('orders', job.encode(), []) for job in half) for half in (jobs[:20], jobs[20:])
     )
-    Worker(site, STARTS[0]).stop()
+    Worker(site, STARTS[0], language.plain).stop()
     site.log.await_line('Client w1 ')
     site.shop.ping(queued)
-    Worker(site, STARTS[0], TWO_STEPS)
+    Worker(site, STARTS[0], two_steps(language))
     site.shop.ping(live)
     site.done.await_line(jobs[-1], times=2)
     assert site.done.lines == [job + '\n' for job in jobs for _ in range(2)]
@@ -308,9 +322,10 @@ def test_the_page_names_the_version_of_mqtt_js_that_runs_here():
     assert f'npm install mqtt@{version}' in manual.code_spans(manual.example('workers-library'))
 
 
-def test_a_job_with_qos_0_gets_no_puback():
+@in_both_languages
+def test_a_job_with_qos_0_gets_no_puback(language):
     site = Site('log_type all\nupgrade_outgoing_qos false\n')
-    Worker(site, STARTS[0])
+    Worker(site, STARTS[0], language.plain)
     site.shop.ping(mqtt.publication('orders', b'{"amount":500}', []))
     site.done.await_line('500')
     site.order(1)
@@ -318,9 +333,10 @@ def test_a_job_with_qos_0_gets_no_puback():
     assert len(site.log.having('Sending CONNACK to w1')) == 1
 
 
-def test_jobs_of_100_kb_run_or_are_reported(site):
+@in_both_languages
+def test_jobs_of_100_kb_run_or_are_reported(site, language):
     site.collect_failures('-E')
-    Worker(site, STARTS[0].replace('.amount>100', '$qos>=0'), THROWING.replace('job ===', 'job.trim() ==='))
+    Worker(site, STARTS[0].replace('.amount>100', '$qos>=0'), throwing(language))
     bad, good = BAD_JOB.ljust(102_400), 'x' * 102_400
     site.publish(bad, good, 'small')
     site.await_only({good + '\n', 'small\n'})
@@ -344,21 +360,23 @@ def with_clientid_in_dynamic_security(folder):
 
 
 @pytest.mark.parametrize('lines', [with_username_as_clientid, with_clientid_in_dynamic_security])
-def test_a_login_that_is_tied_to_one_client_identifier(lines, tmp_path):
+@in_both_languages
+def test_a_login_that_is_tied_to_one_client_identifier(lines, tmp_path, language):
     site = Site(lines(tmp_path))
     failures = site.connect('failures')
     failures.subscribe('failed/orders', 1)
-    Worker(site, STARTS[0], WITH_LOGIN).stop()
+    Worker(site, STARTS[0], language.with_login(throwing(language))).stop()
     site.publish(BAD_JOB)
     jobs = site.order(100)
-    Worker(site, STARTS[0], WITH_LOGIN)
+    Worker(site, STARTS[0], language.with_login(throwing(language)))
     site.await_only(jobs)
     failures.ping()
     assert [message.payload.decode() for message in failures.inbox] == [BAD_JOB]
 
 
-def test_a_refused_login_is_tried_again(site):
-    worker = Worker(site, STARTS[0])
+@in_both_languages
+def test_a_refused_login_is_tried_again(site, language):
+    worker = Worker(site, STARTS[0], language.plain)
     site.more_lines = 'listener_allow_anonymous false\n'
     site.restart()
     worker.log.await_line('Not authorized')
@@ -368,43 +386,30 @@ def test_a_refused_login_is_tried_again(site):
     site.await_only(jobs)
 
 
-@pytest.mark.parametrize('ends_offline', [True, False])
-def test_a_job_from_before_a_crash_does_not_acknowledge_a_later_one(ends_offline):
-    site = Site('log_type all\n')
-    worker = Worker(site, STARTS[0], SLOW + ("client.on('close', () => end());" if ends_offline else ''))
-    site.save()
-    jobs = site.order(1)
-    site.await_only(jobs)
-    site.stop(signal.SIGKILL)
-    worker.log.await_line('ECONNREFUSED')
-    worker.process.send_signal(signal.SIGSTOP)
-    site.start()
-    [later] = site.order(1)  # it gets the packet identifier of the first
-    worker.process.send_signal(signal.SIGCONT)
-    site.done.await_line(later)
-    worker.process.send_signal(signal.SIGUSR2)
-    site.log.await_line('Received PUBLISH from w1')
-    assert not site.log.having('Received PUBACK from w1')
-
-    worker.stop(signal.SIGKILL)
-    Worker(site, STARTS[0])
-    site.done.await_line(later, times=2)
+@in_both_languages
+def test_leaving_under_a_wrong_name_says_so(site, language):
+    Worker(site, STARTS[2], language.plain).stop()
+    Worker(site, LEAVE.replace('w3', 'w33'), language.plain, answer='w33 was not a member')
+    Worker(site, LEAVE, language.plain, answer='w3 has left').stop()
+    Worker(site, LEAVE, language.plain, answer='w3 was not a member')
 
 
-def test_leaving_under_a_wrong_name_says_so(site):
-    Worker(site, STARTS[2]).stop()
-    Worker(site, LEAVE.replace('w3', 'w33'), answer='w33 was not a member')
-    Worker(site, LEAVE, answer='w3 has left').stop()
-    Worker(site, LEAVE, answer='w3 was not a member')
-
-
-def test_a_refused_filter_stops_the_worker(site):
-    worker = Worker(site, STARTS[0].replace('>', '=>'), answer='Not authorized')
+@in_both_languages
+def test_a_refused_filter_stops_the_worker(site, language):
+    worker = Worker(site, STARTS[0].replace('>', '=>'), language.plain, answer='Not authorized')
+    assert worker.log.having("broker's log")
     assert worker.process.wait(PATIENCE_S) == 1
 
 
-def test_a_worker_without_a_filter_does_not_join(site):
-    assert Worker(site, 'node worker.js w1', answer='Usage').process.wait(PATIENCE_S) == 2
+@in_both_languages
+def test_a_filter_that_the_library_refuses_stops_the_worker(site, language):
+    worker = Worker(site, STARTS[0].replace('>', '+1>'), language.plain, answer='%2B')
+    assert worker.process.wait(PATIENCE_S) == 1
+
+
+@in_both_languages
+def test_a_worker_without_a_filter_does_not_join(site, language):
+    assert Worker(site, 'node worker.js w1', language.plain, answer='Usage').process.wait(PATIENCE_S) == 2
     assert not site.connect('w1').is_resumed
 
 

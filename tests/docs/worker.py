@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs examples/worker/worker.js with the commands of docs/how-to/workers.md, and a broker for it."""
+"""Runs the programs of examples/worker with the commands of docs/how-to/workers.md, and a broker for them."""
 
 import json
 import os
@@ -7,6 +7,7 @@ import re
 import shlex
 import signal
 import subprocess
+import textwrap
 
 import manual
 import mqtt
@@ -19,6 +20,7 @@ from stage import ROOT, Log, Process, new_folder, new_port
 
 MODULES = ROOT / '.deps/mqttjs/node_modules'
 PROGRAM = (ROOT / 'examples/worker/worker.js').read_text()
+PYTHON_PROGRAM = (ROOT / 'examples/worker/worker.py').read_text()
 STARTS = manual.example('workers-start').splitlines()
 CHANGE = manual.example('workers-change')
 ROLL_BACK = manual.example('workers-roll-back')
@@ -36,6 +38,62 @@ process.on('SIGUSR2', async () => {
 skip_without('node')
 if not MODULES.exists():
     pytest.skip('scripts/setup installs MQTT.js where node and npm are', allow_module_level=True)
+
+
+def replaced(text, old, new):
+    assert old in text
+    return text.replace(old, new)
+
+
+class JavaScript:
+    """Edits of worker.js, as a user would make them. It reconnects at once, so that no test waits for that."""
+
+    plain = replaced(PROGRAM, 'clean: false,', 'clean: false, reconnectPeriod: 20,')
+
+    def with_work(self, javascript, python):
+        return replaced(self.plain, 'console.log(job)', javascript)
+
+    def with_login(self, program):
+        return replaced(program, 'port: 11883', "port: 11883, username: 'w1', password: 'secret'")
+
+    def with_keepalive(self, program, seconds):
+        return replaced(program, 'port: 11883', f'port: 11883, keepalive: {seconds}')
+
+    def with_time_limit(self, program, seconds):
+        return replaced(program, '60000', str(1000 * seconds))
+
+
+class Python:
+    """The same for worker.py."""
+
+    plain = replaced(PYTHON_PROGRAM, 'reconnect_delay_set(1, 1)', 'reconnect_delay_set(0.02, 0.02)')
+    plain = replaced(plain, '    worker.connect()', "    globals()['client'] = worker.client\n    worker.connect()")
+
+    def with_work(self, javascript, python):
+        return replaced(self.plain, '    print(job, flush=True)', textwrap.indent(textwrap.dedent(python), '    '))
+
+    def with_login(self, program):
+        return replaced(program, 'PASSWORD = None, None', "PASSWORD = 'w1', 'secret'")
+
+    def with_keepalive(self, program, seconds):
+        return replaced(program, 'KEEPALIVE_S = 60', f'KEEPALIVE_S = {seconds}')
+
+    def with_time_limit(self, program, seconds):
+        return replaced(program, 'TIME_LIMIT_S = 60', f'TIME_LIMIT_S = {seconds}')
+
+
+in_both_languages = pytest.mark.parametrize('language', [JavaScript(), Python()], ids=['worker.js', 'worker.py'])
+
+
+def install(program, command, folder):
+    """Save the program. Returns the arguments that start it, for a command of the page."""
+    if program.startswith('//'):
+        (folder / 'worker.js').write_text(program)
+        return shlex.split(command)
+    from paho_python import PYTHON  # skips the case if Paho 2 is missing
+
+    (folder / 'worker.py').write_text(program)
+    return [PYTHON, 'worker.py', *shlex.split(command)[2:]]
 
 
 class Site(Process):
@@ -107,9 +165,8 @@ class Worker(Process):
 
     def __init__(self, site, command, program=PROGRAM, answer='ready'):
         self.log, self.jobs = Log(), set()
-        (site.folder / 'worker.js').write_text(program.replace('11883', str(site.port)))
         process = subprocess.Popen(
-            shlex.split(command),
+            install(program.replace('11883', str(site.port)), command, site.folder),
             cwd=site.folder,
             env=os.environ | {'NODE_PATH': str(MODULES)},
             stdout=subprocess.PIPE,
