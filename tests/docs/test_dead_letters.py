@@ -5,6 +5,7 @@ It also moves that broker to dynamic security, as docs/reference/access-control.
 import itertools
 import json
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -260,10 +261,11 @@ def use_dynamic_security(shop, allow=True, **rights):
     path = shop.folder / 'dynamic-security.json'
     shutil.copy(MIGRATE, shop.folder)  # it writes beside itself
     (shop.etc / 'mosquitto.conf').write_text(shop.broker.configuration)
+    plugin = os.environ['MOSQUITTO_PLUGINS'] + '/mosquitto_dynamic_security.so'
     shop.run(
-        f'{sys.executable} {MIGRATE.name} --acl-file /etc/mosquitto/acl --pw-file /etc/mosquitto/passwords '
+        f'{shlex.quote(sys.executable)} {MIGRATE.name} --acl-file /etc/mosquitto/acl --pw-file /etc/mosquitto/passwords '
         '--conf /etc/mosquitto/mosquitto.conf '
-        f'--dynsec-lib {os.environ["MOSQUITTO_PLUGINS"]}/mosquitto_dynamic_security.so'
+        f'--dynsec-lib {shlex.quote(plugin)}'
     )
     settings = json.loads(path.read_text())
     for role in settings['roles']:
