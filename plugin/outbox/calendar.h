@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * calendar: sorts schedules by the time at which their next message is due (a timing wheel). A TICK looks only at the
- * slots that have passed since the last one, however many schedules there are.
+ * calendar: sorts schedules (outbox.h) by the time at which their next deferred message is due.
+ *
+ * Asking each subscription at each TICK would be slow with thousands of them. So this is a timing wheel: a TICK looks
+ * only at the slots of 10 ms that have passed since the last one. A schedule can come up too early, because its message
+ * was postponed or removed. The caller then files it again.
  */
 #ifndef PLUGIN_CALENDAR_H
 #define PLUGIN_CALENDAR_H
@@ -28,7 +31,8 @@ struct calendar {
     size_t n_filed; /* schedules in all these lists */
 };
 
-/* File a schedule for `due_ms`; UINT64_MAX: never. One that is filed for an earlier time stays there. */
+/* File a schedule for `due_ms`. This does nothing if that is UINT64_MAX, or the schedule is filed for an earlier
+ * time. */
 void calendar_file(struct calendar *calendar, struct calendar_entry *entry, uint64_t due_ms);
 
 /* Put a schedule at the end of `due`. */
@@ -39,7 +43,7 @@ void calendar_remove(struct calendar *calendar, struct calendar_entry *entry);
 /* Move the schedules whose time has come to `due`. */
 void calendar_advance(struct calendar *calendar, uint64_t now_ms);
 
-/* The time until the next slot with a schedule, or `max_ms` if that is less. */
+/* The milliseconds until the next slot with a schedule, or `max_ms` if that is less. It does not look at `due`. */
 int calendar_next_ms(const struct calendar *calendar, int max_ms);
 
 #endif

@@ -1,19 +1,23 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * confirm: settles a handed copy, which either leaves the broker or is lost. Delivery options hold back all repeats of
- * a message, so one loss would otherwise last for ever.
+ * confirm: decides whether a copy that we have handed to the broker has left or is lost. Read outbox.h first.
  *
- * MESSAGE_OUT confirms a copy. If it does not come at once, the copy is queued, dropped or denied, and the broker does
- * not say which (docs/internals/broker.md, F42). These facts tell them apart:
+ * Suppose that a client has door?changed, and its full queue drops "open". The throttle would hold back each further
+ * "open" as a repeat, and the client would never learn of it. So we send a lost copy again if it is *owed* (pending.h).
+ * Otherwise we *give it up*: the throttle forgets it, and the next report arrives.
+ *
+ * MESSAGE_OUT confirms a copy. If that does not come at once, the copy is queued, dropped or denied, and the broker
+ * does not say which (docs/internals/broker.md, F42). These facts tell them apart:
  *
  * - A probe (deferred_send.h) shows whether access control denies the message.
  * - Only a full queue drops a copy. Brokers without `persistence true` report the copies that they queue for a
  *   persistent session (F79). Otherwise the estimate (queue_estimate.h) shows whether the queue could be full.
  * - The queue is in order. When a message leaves it, the copies that were handed over earlier are lost (landmarks.h).
- * - When a client returns, the broker lists its queue (F13). The copies that it does not name are lost.
+ * - When a client resumes its session, the broker *lists* its queue: it calls READ again for each message (F13). The
+ *   copies that it does not list are lost.
  *
  * traffic.h reads these facts from the broker's events. One case stays in *doubt*: the queue may have been full, and
- * now stands still. retry.h then sends a copy again.
+ * now nothing leaves it. retry.h then sends a copy again.
  */
 #ifndef PLUGIN_CONFIRM_H
 #define PLUGIN_CONFIRM_H
@@ -22,16 +26,17 @@
 
 /* ---- copies ---- */
 
-/* Record that the broker gets an unsent copy now. `receiver` must have an outbox. Call map_reserve for by_identity
- * first. */
+/* Record that the broker gets an unsent copy now. `check` is the READ of its message, and `order` the message's number.
+ * `receiver` must have an outbox. This cannot fail, so call map_reserve for outboxes.by_identity first. */
 void confirm_hand_over(struct pending *pending, enum pending_state state, const struct subscription *receiver,
                        const struct mosquitto_evt_acl_check *check, uint64_t order);
 
-/* After a restart: treat an unsent alarm as handed, because the broker's saved queue may have it. The broker lists that
- * queue when the client returns. If `was_handed` is false, the alarm matches nothing in the queue. */
+/* Treat a restored alarm as handed, because the broker's saved queue may have it. When the client returns, the alarm is
+ * sent unless traffic.c finds it in that queue. With alarm->was_handed false, it matches nothing there. If memory runs
+ * out, the alarm stays unsent. Not for share groups. */
 void confirm_restored(struct pending *alarm);
 
-/* Find the newest handed copy of a message. `address` is that of its topic in the broker, or NULL to find a restored
+/* Find the newest handed copy of a message. `address` is the broker's pointer to its topic, or NULL to find a restored
  * alarm. NULL: there is none. */
 struct pending *confirm_find_handed(const struct outbox *outbox, const char *address, const char *topic,
                                     const void *payload, uint32_t payload_bytes);
@@ -41,8 +46,9 @@ struct pending *confirm_find_handed(const struct outbox *outbox, const char *add
 uintptr_t confirm_identify(const struct outboxes *outboxes, const char *address, const char *topic,
                            struct sf_text payload);
 
-/* Call this when outboxes->last has had its chance to leave at once. If that copy is still pending, it is probed. One
- * without a message is given up instead, unless it may be queued and there is memory to keep track of it. */
+/* Deal with the copy that was handed over last, if it has not left at once: schedule its probe. A copy without a
+ * message cannot be probed. It is given up, unless it may be queued and there is memory to keep track of it. Call this
+ * before the next handover and at TICK; by then the copy has had its chance to leave. */
 void confirm_settle(struct outboxes *outboxes);
 
 /* Schedule a probe (deferred_send.h) for a handed copy. The copy must have a message. */
@@ -52,14 +58,16 @@ void confirm_inquire(struct pending *pending);
 enum probe_result { PROBE_ALLOWED, PROBE_DENIED, PROBE_CONGESTED };
 void confirm_probed(struct pending *pending, enum probe_result result, uint64_t now_ms);
 
-/* Put a handed copy in doubt: access control may have denied it, and a probe cannot show that any more. The copy is
- * sent again soon if it does not leave. */
+/* Put a handed copy in doubt, so that retry.c soon treats it as lost unless it leaves. Call this if access control may
+ * have denied the copy, and a probe cannot show that any more. */
 void confirm_doubt(struct pending *pending);
 
-/* Whether a handed copy was in the queue of an offline client, where its Message Expiry may have passed. */
+/* Whether a handed copy's Message Expiry may have passed, because it was still queued when its client returned. Never
+ * for a copy that we have published ourselves: those have no expiry. */
 bool confirm_may_have_expired(const struct pending *pending);
 
-/* A handed copy is lost: send it again if it is owed, otherwise give it up. */
+/* Treat a handed copy as lost: make it the first unsent one if it is owed, or else give it up. Of several copies, call
+ * this for the newest first, so that they keep their order. */
 void confirm_lose(struct pending *pending);
 
 /* Call confirm_lose for each copy of `schedule` that was handed over for this outbox. */
@@ -72,25 +80,28 @@ void confirm_give_up(struct pending *pending);
 
 /* ---- what the broker shows of its queue ---- */
 
-/* A handed copy has found room in the queue. */
+/* Record that the broker has shown a handed copy to be in the queue. */
 void confirm_queued(struct pending *pending);
 
-/* The estimate of the queue was too low, so any handed copy may have met a full queue. */
+/* Assume that each handed copy may have met a full queue. Call this when the estimate has proved too low. */
 void confirm_distrust_estimate(struct outbox *outbox);
 
-/* The broker is about to list the queue. Each handed copy is PENDING_UNLISTED until confirm_listed is called for it. */
+/* Call the first before the broker lists the queue, and the second for each copy that it lists. The others stay
+ * PENDING_UNLISTED, and traffic_connected treats them as lost. */
 void confirm_expect_listing(struct outbox *outbox);
 void confirm_listed(struct pending *pending);
 
 /* ---- the client ---- */
 
+/* Stop the retries for a client that has disconnected. Its handed copies stay, until it returns or its session ends. */
 void confirm_offline(struct outbox *outbox);
 
-/* The broker has reloaded its settings, so a probe cannot show any more what access control said before. If the client
- * is online, put the copies that await their first probe in doubt. */
+/* Put the copies that await their first probe in doubt, if the client is online. Call this at a reload: the ACL may
+ * have changed, so a probe cannot show any more what it said before. */
 void confirm_reload(struct outbox *outbox);
 
-/* Settle all handed copies, and free the outbox. `keeps_queue`: the copies in the broker's queue will still arrive. */
+/* Settle all handed copies, and free the outbox. With `keeps_queue`, the client is still connected, so the copies that
+ * have found room in its queue count as delivered. All others are lost. */
 void confirm_end(struct outbox *outbox, bool keeps_queue);
 
 #endif

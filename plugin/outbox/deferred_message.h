@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * deferred_message: a message that the plugin keeps, because it may have to be sent later. It never changes, and all
- * subscribers share it.
+ * deferred_message: a message that the plugin keeps, because it may have to be sent later. Read outbox.h first.
+ *
+ * A plugin cannot hold on to the broker's message after READ, so we copy its topic, payload and properties. All
+ * subscribers that defer the message share that one copy, and its content never changes.
+ *
+ * A list of properties is in the broker's memory, and counts against its memory_limit. So a message that is kept only
+ * for a crash or a retry is *packed*: its properties are in our own memory (plugin/broker/packed_properties.h).
  */
 #ifndef PLUGIN_DEFERRED_MESSAGE_H
 #define PLUGIN_DEFERRED_MESSAGE_H
@@ -18,7 +23,7 @@ struct throttle_budget;
 struct deferred_message {
     size_t n_references;
     size_t bytes;                   /* the memory that it takes */
-    struct throttle_budget *budget; /* of all clients; `bytes` counts against it */
+    struct throttle_budget *budget; /* `bytes` counts against it; usually that of all clients */
     void *properties;               /* mosquitto_property; packed_property if is_packed */
     uint64_t number;                /* live_message.number */
     uint32_t payload_bytes;
@@ -26,8 +31,8 @@ struct deferred_message {
     uint32_t n_pins;
     uint8_t qos;
     bool retain;
-    bool is_rewritten; /* it has results of mean:, min: or max:, and belongs to one schedule */
-    bool is_packed;    /* only sent alarms and their repeats have such a message */
+    bool is_rewritten; /* it has results of `mean:`, `min:` or `max:`, and belongs to one schedule */
+    bool is_packed;    /* only the alarms of sent_alarms.h and their repeats are packed */
     char text[];       /* the topic and a NUL, then the payload */
 };
 
@@ -36,10 +41,11 @@ static inline struct sf_text deferred_message_payload(const void *deferred) {
     return (struct sf_text){message->text + message->topic_bytes + 1, message->payload_bytes};
 }
 
-/* A READ of a message that is not packed, with this payload and without a client. */
+/* Describe a message as a READ event, with this payload and without a client. The message must not be packed. */
 struct mosquitto_evt_acl_check deferred_message_check(const struct deferred_message *message, struct sf_text payload);
 
-/* The message that the broker is delivering. The first subscriber that must keep it makes a deferred message of it. */
+/* The message that the broker is delivering now. The first subscriber that must keep it makes a deferred message of
+ * it. */
 struct live_message {
     const struct mosquitto_evt_acl_check *check;
     uint64_t number; /* the same for all its subscribers, and higher for later messages */
@@ -60,18 +66,20 @@ bool live_message_fits(const struct live_message *live);
 /* A new reference to the deferred message, which the first call makes. NULL: over budget, or out of memory. */
 struct deferred_message *live_message_defer(struct live_message *live) __attribute__((warn_unused_result));
 
-/* The same for a message that takes none of the broker's memory_limit. NULL: out of memory. */
+/* The same for a packed message. It counts against the budget, but is made even beyond it. NULL: out of memory. */
 struct deferred_message *live_message_pack(struct live_message *live) __attribute__((warn_unused_result));
 
-/* A new reference to `message` if it is packed, or else to a packed copy that counts in `budget`. NULL: out of memory. */
+/* A new reference to `message` if it is packed, or else to a packed copy that counts in `budget`. NULL: out of
+ * memory. */
 struct deferred_message *deferred_message_pack(struct deferred_message *message, struct throttle_budget *budget)
     __attribute__((warn_unused_result));
 
 /* A new deferred message that differs from `deferred` only in its payload. NULL: over budget, or out of memory. */
 void *deferred_message_rewrite(const void *deferred, struct sf_text payload) __attribute__((warn_unused_result));
 
-/* A pin keeps a message alive after its last reference is gone. The message is then packed, and counts against no
- * budget. The first pin and the last unpin return the message's bytes; all other calls return 0. */
+/* A *pin* keeps a message alive like a reference, but without counting against its budget. When only pins are left, the
+ * message is packed. The first pin and the last unpin return the message's bytes, for the caller's own count; all other
+ * calls return 0. */
 size_t deferred_message_pin(struct deferred_message *message);
 size_t deferred_message_unpin(struct deferred_message *message);
 

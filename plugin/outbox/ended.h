@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * ended: marks the pending alarms that are known to have ended. An alarm that waits in the plugin can arrive after
- * newer messages of its topic, so a marked one is sent with the User Property alarm_ended=true.
+ * ended: marks the pending alarms that are known to have ended. Read outbox.h first.
  *
- * Clients ignore marked alarms, so a false mark is a lost alarm. One live message on the alarm's topic must prove the
- * end. The mark is removed whenever the condition may be back without a new alarm to follow.
+ * A client with door?becomes&.open=true and QoS 0 is offline when the door opens, so the alarm waits in the plugin. The
+ * door closes. When the client returns, it gets the alarm, perhaps after newer messages of that topic, and would
+ * believe that the door is open. So we *mark* such an alarm: it is sent with the User Property alarm_ended=true.
  *
- * A subscription under a `read` rule has no marks: the rule could hide a relapse, or deny an alarm for its mark.
+ * Clients may ignore marked alarms, so a false mark is a lost alarm. One live message on the alarm's topic must prove
+ * the end by itself (common/throttle/alarm_news.h). The mark is removed whenever the condition may be back without a
+ * new alarm to follow. A subscription under a `read` rule gets no marks: the rule could hide the message with which the
+ * condition returns, or deny an alarm for its mark.
  *
- * The same proof ends an alarm that is kept for a crash or after a denial (sent_alarms.h). There the throttle's
- * records count too.
+ * The same proof ends an alarm that is kept for a crash or after a denial (sent_alarms.h). For those, what the throttle
+ * remembers of earlier messages counts too.
  */
 #ifndef PLUGIN_ENDED_H
 #define PLUGIN_ENDED_H
@@ -23,15 +26,17 @@ static inline bool ended_is_marked(const struct pending *pending) {
     return pending->mark_epoch == pending->schedule->mark_epoch;
 }
 
-/* Whether a copy is sent with ENDED_PROPERTY. `own` are the properties of its message. */
+/* Whether ENDED_PROPERTY must be added to a copy. `own` are the properties of its message. Not if they have it already,
+ * or are so many that filters could not read the message with it. */
 bool ended_needs_property(const struct pending *pending, const mosquitto_property *own);
 
-/* Update the marks and the sent alarms of a schedule with alarms. Call this after throttle_take, with its `truth`,
- * answer and ticket. */
+/* Apply what a message shows to the earlier alarms of its key: mark or unmark the pending ones, and stop repeating
+ * those that have ended. Call this after throttle_take, with its `truth`, answer and ticket, for a schedule with
+ * alarms. */
 void ended_take(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
                 enum throttle_answer answer, const struct throttle_ticket *ticket);
 
-/* Mark an alarm, unless a `read` rule applies to its subscription. */
+/* Record that an alarm has ended, and mark it unless a `read` rule applies to its subscription. */
 void ended_mark(struct pending *alarm);
 
 /* Remove all marks of a schedule, in constant time. */

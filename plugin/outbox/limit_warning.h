@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * limit_warning: tells the operator what the limits of delivery options have cost a client. Each kind of loss is logged
- * at most once a minute. Only limit_warning_tick logs, so READ may call the other functions (docs/internals/broker.md, F15).
+ * limit_warning: tells the operator what the limits of delivery options have cost a client. Read outbox.h first.
+ *
+ * At a limit such as max_topics, messages pass unthrottled or alarms are missed, and no client is told. That is often
+ * noticed in READ, where logging can crash the broker (docs/internals/broker.md, F15). So these functions only count,
+ * and limit_warning_tick logs. Each kind of loss gets at most one line a minute, which names the first client that had
+ * it.
  */
 #ifndef PLUGIN_LIMIT_WARNING_H
 #define PLUGIN_LIMIT_WARNING_H
@@ -10,7 +14,7 @@
 #include "plugin/broker/log.h"
 
 enum limit_loss {
-    LIMIT_NOT_REMEMBERED,
+    LIMIT_NOT_REMEMBERED, /* a throttle had no room for a key, or for a deferred message */
     LIMIT_ALARM_DROPPED,  /* pending copies have used up their share of memory */
     LIMIT_ALARM_NOT_KEPT, /* for the same reason, an alarm cannot be sent again if the broker has dropped it */
     LIMIT_SENT_NOT_KEPT,  /* an alarm that has left is not kept for a crash (sent_alarms.h) */
@@ -35,33 +39,37 @@ struct limit_warnings {
     struct limit_warning of[N_LIMIT_LOSSES];
 };
 
-/* A message of `bytes` was beyond a limit of the client (`own`) or of `all` clients. */
+/* Count a message of `bytes` that a throttle could not remember. The log names the limit that is reached: of the client
+ * (`own`), or of `all` clients. */
 void limit_warning_not_remembered(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *own, const struct throttle_budget *all, size_t bytes);
 
-/* A share group had no room for `n` keys, perhaps 0, of the group that a member came from. */
+/* Count `n` keys that a share group could not take over from another (group_merge.h). 0 is allowed. */
 void limit_warning_not_merged(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
                               const struct throttle_budget *all, uint64_t n);
 
-/* A share group has given the place of one key to a watchdog. */
+/* Count a key that a share group has forgotten to make room for a watchdog. */
 void limit_warning_topic_given_up(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *all);
 
-/* The client (`own`) or `all` clients have too few bytes left (pending_may_use). The log names the fuller limit. */
+/* Count a loss because the client (`own`) or `all` clients have too few bytes left (pending_may_use). The log names the
+ * limit with less room. */
 void limit_warning_few_bytes(struct limit_warnings *warnings, enum limit_loss loss, const char *client,
                              const struct throttle_budget *own, const struct throttle_budget *all);
 
-/* A subscription to `topic` has `n` denied alarms (denied_alarms.h). false: the next line names another one. */
+/* Report that a subscription to `topic` has `n` denied alarms (denied_alarms.h). false: another subscription is waiting
+ * to be logged, so call this again later. */
 bool limit_warning_many_denied(struct limit_warnings *warnings, const char *client, const char *topic, size_t n);
 
-/* A denied alarm is not tried again. `full` is the client's budget or `all`; NULL: out of memory. */
+/* Count a denied alarm that there is no room to keep. `full` is the client's budget or `all`; NULL: out of memory. */
 void limit_warning_denied_not_kept(struct limit_warnings *warnings, const char *client,
                                    const struct throttle_budget *full, const struct throttle_budget *all);
 
-/* An alarm that has left is not kept for a crash, because more than `most` are kept. */
+/* Count an alarm that has left, and is not kept for a crash because more than `most` are kept. */
 void limit_warning_many_sent(struct limit_warnings *warnings, const char *client, size_t most);
 
-/* A client lacks results of mean:, min: or max:. `reason` is kept, so it must be a static text (common/throttle/reason.h). */
+/* Report that a client lacks results of `mean:`, `min:` or `max:`. `reason` is not copied, so it must be a static text
+ * (common/throttle/reason.h). */
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason);
 
 void limit_warning_tick(struct limit_warnings *warnings, uint64_t now_ms);

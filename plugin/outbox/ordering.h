@@ -1,37 +1,44 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * ordering: turns the throttle's decisions into pending copies (pending.h), and keeps the copies of a key in order. A
- * new copy replaces the older ones that it makes obsolete, and waits behind the others. Once it is handed over, no
- * older one is sent again.
+ * ordering: turns the throttle's decisions into pending copies, and keeps those of a key in order. Read outbox.h first.
+ *
+ * A copy can wait in the plugin, or be sent a second time. If a newer message passed it meanwhile, the client would end
+ * up with the older value. So a new copy replaces the unsent ones that it makes obsolete (pending_covers), and waits
+ * behind the others. An alarm or another *event* (throttle_ticket.is_event) is replaced only if memory is short. Once a
+ * copy is handed over, no older one that it would outdate is sent again.
  */
 #ifndef PLUGIN_ORDERING_H
 #define PLUGIN_ORDERING_H
 
 #include "plugin/outbox/pending.h"
 
-/* READ: the throttle has let a message through. Returns whether the message is
- * delivered now. If not, it is sent later, or it is a replay and older than a copy that is on its way. */
+/* Make a pending copy of a message that the throttle has let through at READ. Returns whether the broker may deliver it
+ * now. If not, we send it later, or it is a replay and older than a copy that is on its way. If there is no memory to
+ * let it wait, it goes now. */
 bool ordering_live(struct schedule *schedule, const struct throttle_ticket *ticket, struct subscription *subscription,
                    struct live_message *live, bool is_replay) __attribute__((warn_unused_result));
 
-/* READ: the throttle has held a message back as a repeat. Keep it, to send it if the handed copy that it repeats is
- * lost. */
+/* Keep a message that the throttle has held back at READ as a repeat of a handed copy. If that copy is lost, we send
+ * the repeat in its place. An owed copy usually keeps its own message instead. */
 void ordering_repeat(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live);
 
-/* Make an unsent copy of a deferred message that is due. If the ticket says that the message is a repeat, give it to
- * the handed copy that it repeats instead. This takes over the reference. Returns the copy. NULL: there is none. */
+/* Make an unsent copy of a deferred message that is due. If the ticket has is_repeat, treat the message as
+ * ordering_repeat does instead. This takes over the reference, and returns the copy that got it. NULL: out of memory,
+ * or no copy needs the repeat. */
 struct pending *ordering_due(struct schedule *schedule, const struct throttle_ticket *ticket,
                              struct deferred_message *message);
 
-/* The same with `may_exceed_limit`, as in struct throttle_message. A message from the state file needs that. */
+/* The same, but with `may_exceed_limit` older events stay even beyond the limit of all clients. Alarms from the state
+ * file need that. */
 struct pending *ordering_add_due(struct schedule *schedule, const struct throttle_ticket *ticket,
                                  struct deferred_message *message, bool may_exceed_limit);
 
-/* Record that the broker gets an unsent copy now, as a deferred message. Call map_reserve for by_identity first. */
+/* Record that the broker gets an unsent copy now, from deferred_send.c. The arguments are those of confirm_hand_over;
+ * call map_reserve for outboxes.by_identity first. */
 void ordering_send(struct pending *pending, const struct subscription *receiver,
                    const struct mosquitto_evt_acl_check *check, uint64_t order);
 
-/* Free the copies of a schedule with this key. */
+/* Free the copies of a schedule with this key. Those that the broker has already queued still arrive. */
 void ordering_cancel(struct schedule *schedule, uint64_t key);
 
 #endif

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * queue_estimate: an upper bound for the size of a client's queue in the broker. It counts the messages that READ has
- * allowed, minus those that have left. The broker drops a copy only if the queue is full, so a copy behind a small
- * estimate is certainly queued, unless access control has denied it.
+ * queue_estimate: an upper bound for the size of a client's queue in the broker. Read outbox.h first.
+ *
+ * A plugin cannot ask how full a queue is. Without a bound, any copy that does not leave at once might have been
+ * dropped, and slow clients would get needless repeats. So we count the messages that READ has allowed, minus those
+ * that have left. The broker drops a copy only if the queue is full, so a copy behind a small estimate is queued,
+ * unless access control has denied it.
  *
  * Denied, dropped and expired messages never leave, and make the bound too high. The queue is in order, so the bound is
  * exact again when the newest message leaves.
@@ -50,13 +53,16 @@ static inline struct queue_size queue_estimate_bound(const struct queue_estimate
     return estimate->state == ESTIMATE_UNKNOWN ? ESTIMATE_NO_BOUND : estimate->size;
 }
 
+/* Count a message that READ has allowed. */
 void queue_estimate_add(struct queue_estimate *estimate, const struct queue_entry *entry);
 
-/* MESSAGE_OUT with QoS 1 or 2. false: the queue was not empty as assumed, so earlier bounds were wrong. */
+/* Subtract a message that leaves with QoS 1 or 2. `topic` is only compared. false: the queue was not empty as assumed,
+ * so earlier bounds were too low. */
 bool queue_estimate_remove(struct queue_estimate *estimate, const char *topic, uint32_t bytes)
     __attribute__((warn_unused_result));
 
-/* MESSAGE_OUT with QoS 0: the message has bypassed the queue. If it was the last one added, subtract it again. */
+/* Take back the count of a message that leaves with QoS 0, and so has bypassed the queue. This works only if it was the
+ * last one added. */
 void queue_estimate_bypass(struct queue_estimate *estimate, const char *topic, uint32_t bytes);
 
 #endif
