@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * save_order: all deferred messages, in the order of publishing. The subscribers of a message are then adjacent, and the
- * state file has the message only once.
+ * save_order: goes through the deferred messages of all subscriptions in the order of publishing, for an orderly stop.
+ * Read deferred_state.h first.
  *
- * A stop cannot wait for memory, so nothing here fails. Usually all messages are sorted at once. If they do not fit into
- * memory, they are sorted in batches, and each batch takes a pass over all schedules. The order is the same.
+ * If each subscription were saved by itself, a message that 1,000 subscribers have deferred would be in the state file
+ * 1,000 times. In this order its subscribers are adjacent, so only the first line needs the message (deferred_json.h).
+ *
+ * A stop cannot wait for memory, so nothing here fails. Usually all messages are sorted at once. If they do not fit
+ * into memory, they are sorted in batches, and each batch takes a pass over all schedules. The order is the same.
  */
 #ifndef PLUGIN_SAVE_ORDER_H
 #define PLUGIN_SAVE_ORDER_H
@@ -38,11 +41,11 @@ struct save_order {
  * NULL: there is none. */
 const struct schedule *save_order_schedule(const struct subscription *subscription);
 
-/* No schedule may change until save_order_deinit. */
+/* Count the messages, and get memory to sort them. No schedule may change until save_order_deinit. */
 void save_order_init(struct save_order *order, const struct session *sessions);
 void save_order_deinit(struct save_order *order);
 
-/* An item is valid until the next call. NULL: there are no more. */
+/* The first item, and the next one. An item is valid until the next call. NULL: there are no more. */
 const struct save_item *save_order_first(struct save_order *order);
 const struct save_item *save_order_next(struct save_order *order);
 
