@@ -49,6 +49,52 @@ test_the_short_run_installs_no_service_and_no_user() {
     done
 }
 
+# Give the real apt-get a system of its own in this folder, with one package, and a dpkg that only notes its call.
+make_own_apt() {
+    mkdir -p var/{lib/apt/lists,cache/apt/archives}/partial var/{lib/dpkg,log/apt} etc/apt/{apt.conf,preferences}.d archive
+    touch var/lib/dpkg/status
+    echo x > archive/a.deb
+    printf '%s\n' 'Package: uthash-dev' 'Version: 1' 'Architecture: all' 'Filename: ./a.deb' 'Size: 2' \
+        "SHA256: $(sha256sum < archive/a.deb | cut -d ' ' -f 1)" 'Description: a' > archive/Packages
+    echo "deb [trusted=yes] file:$PWD/archive ./" > etc/apt/sources.list
+    printf '%s "%s";\n' Dir "$PWD/" Dir::State::status "$PWD/var/lib/dpkg/status" Dir::Bin::dpkg "$PWD/dpkg" \
+        APT::Sandbox::User root > apt.conf
+    printf '#!/bin/sh\ncase "$*" in *--unpack*) touch "%s/installed";; esac\n' "$PWD" > dpkg
+    chmod +x dpkg
+}
+
+# The stand-in for sleep ends the holder of the lock. That for meson ends the script after the packages.
+test_setup_waits_for_each_lock_of_apt() {
+    local lock holder said
+    command -v apt-get || skip 'not installed: apt'
+    cp -r "$root/scripts" .
+    make_own_apt
+    mkdir bin
+    printf '#!/bin/sh\necho 0\n' > bin/id
+    touch bin/sleep
+    cat > bin/dpkg-query << 'SH'
+#!/bin/sh
+for name; do [ "$name" = uthash-dev ] || echo "$name:installed"; done
+SH
+    cat > bin/meson << 'SH'
+#!/bin/sh
+[ "$1" = --version ] && echo 1.0
+SH
+    chmod +x bin/*
+    for lock in var/lib/dpkg/lock-frontend var/lib/apt/lists/lock var/cache/apt/archives/lock; do
+        rm -f installed
+        exec {holder}< <(exec python3 -c 'import fcntl, signal, sys
+fcntl.lockf(lock := open(sys.argv[1], "w"), fcntl.LOCK_EX)
+print(flush=True)
+signal.pause()' "$lock")
+        printf '#!/bin/sh\nkill %s 2> /dev/null || true\n' $! > bin/sleep
+        read -r <&"$holder"
+        said=$(APT_CONFIG=$PWD/apt.conf PATH=$PWD/bin:$PATH MOSQUITTO=/bin/false scripts/setup --demo 2>&1) || true
+        [ -e installed ] || { bin/sleep; die "nothing is installed: $said"; }
+        expect "$(grep -c "^waiting for another apt to finish: .*$lock" <<< "$said")" 1
+    done
+}
+
 test_a_test_without_its_broker_is_skipped() {
     mkdir tests
     cp -r "$root/scripts" .
