@@ -381,6 +381,22 @@ def test_only_a_copy_with_the_filter_last_is_replaced():
     assert browser.text('#replaces') == ''
 
 
+def test_no_prefix_is_offered_if_the_broker_allows_only_conditions():
+    open_page(start(plugin_options=CONTROL + 'plugin_opt_delivery_options none\n').address)
+    open_snippets()
+    offer('t', '.v>1')
+    for target, row in ('Node-RED', 'Node-RED'), ('Home Assistant', 'Trigger or entity'):
+        choose_target(target)
+        says(f'[data-name="{row}"]', '(plugin_opt_delivery_options none); ask the operator for the value stateless')
+        assert texts(f'[data-name="{row}"] pre') == []
+    assert '"$share/?.v>1/t"' in snippet('Telegraf')
+    copy('Python')
+    offer('t', '.v>2')
+    says('#replaces', 'which you copied before. Use a second connection.')
+    offer('t', '')
+    assert snippet('Node-RED') == 't'
+
+
 @pytest.mark.parametrize('topic, row', [('$share/g/orders/+', 'Python'), ('$SYS/#', 'Node-RED')])
 def test_two_filters_on_a_dollar_topic_need_two_connections(topic, row):
     open_page(start().address)

@@ -86,8 +86,17 @@ let offered;
 /** @type {Subscription[]} the subscriptions that were copied in this visit, in any form */
 const copiedBefore = [];
 
+/** Why the broker refuses every prefix, or '' if it does not. */
+let prefixRefusal = '';
+
+/** Ask at each refresh, because a reload of the broker can change plugin_opt_delivery_options. */
+async function findPrefixRefusal() {
+    const answer = await ask('testFilter', {subscription: subscriptionOf('t', openFilter, true).text});
+    prefixRefusal = answer.valid ? '' : answer.text;
+}
+
 /** Whether a client can have two filters on a topic filter, as prefixes. @param {string} topic */
-const takesTwoFilters = (topic) => !topic.startsWith('$');
+const takesTwoFilters = (topic) => !topic.startsWith('$') && !prefixRefusal;
 
 /**
  * Warn if an earlier copy has the same topic filter, because a client can have only one of the two.
@@ -134,6 +143,17 @@ function snippetRow(name, text, help = [], warning = '') {
  */
 const adviceRow = (name, warning, advice) =>
     make('div', {'data-name': name}, make('dt', name), make('dd', make('p.caution', warning), make('p', ...advice)));
+
+/**
+ * Takes the place of a row that needs a prefix, if the broker refuses those.
+ * @param {string} name
+ * @param {string} page of the manual
+ */
+const refusedPrefixRow = (name, page) =>
+    adviceRow(name, `The broker would refuse the prefix that this needs: ${prefixRefusal}.`, [
+        'Do not write topic?filter instead, because this program silently loses those messages. ',
+        manualLink(page),
+    ]);
 
 /**
  * Remember a copy, unless it has a prefix and so leaves room for another.
