@@ -36,13 +36,17 @@ struct in_force {
 
 struct in_force reload_count(const struct reload *reload);
 
-/* Log these numbers and their file, or that there is no file. Warn if filters are bypassed. */
-void reload_log_in_force(const struct reload *reload);
+/* Log these numbers and their file, or that there is no file. The line says that filters are on only if they are
+ * enabled and the plugin `accepts_filters`. */
+void reload_log_in_force(const struct reload *reload, bool accepts_filters);
+
+/* Warn if filters are switched off, and of each line in mosquitto.conf that the file overrides. */
+void reload_warn_of_settings(const struct reload *reload);
 
 /* The plugin is loaded: read the file, if there is one. false: `error` says why. */
 bool reload_first(struct reload *reload, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
 
-/* SIGHUP: read the file again. Logs what has changed, or why nothing has, what is in force, and its warnings.
+/* SIGHUP: read the file again. Logs what has changed, or why nothing has, and its warnings.
  * true: the file was accepted, and the caller must check all subscriptions against it. */
 bool reload_again(struct reload *reload) __attribute__((warn_unused_result));
 
