@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * queues: with `share_groups per_name`, the share groups of one name and topic filter form a *queue*. Only one of the
- * groups that want a job gets it. sections_share_queue says which groups belong together.
+ * queues: with `share_groups per_name`, gives each job to only one member of a share name. Read rotation.h first.
  *
- * The broker still asks about one member of each group. The first group that wants a job draws among itself and the
- * later ones, and the queue keeps the result. A draw never picks an earlier group, whose READ is over. So if the
- * result is lost, the job can arrive twice, but it does arrive.
+ * Workers on $share/w/t?.v>0 and $share/w/t?.v>5 are in two groups in the broker, so {"v":9} would be worked on twice.
+ * With this setting, the groups of one share name and topic filter form a *queue*, and only one of those that want a
+ * job gets it. A queue stores no messages. Its groups must also have one login and equal rules (sections_share_queue).
  *
- * The first job after a change of members lists the queues of its topic filter. Without memory for that, the groups
- * stay apart.
+ * The broker still calls READ for one member of each group. At the first group that wants the job, we draw among that
+ * and the later ones that want it, and deny the READs of the others. Groups with connected members are preferred, and a
+ * group's chance follows their number. A draw never picks an earlier group, whose READ is over. So if its result is
+ * lost, the job can arrive twice, but it does arrive.
+ *
+ * After a change of members, the next job sorts the groups of its topic filter into queues. Without memory for that,
+ * each group gets its own copy.
  */
 #ifndef PLUGIN_QUEUES_H
 #define PLUGIN_QUEUES_H
@@ -17,19 +21,21 @@
 
 enum { QUEUE_DEPTHS = 4 }; /* deliveries that can interrupt each other */
 
+/* A message that the groups of a queue may want. */
 struct queue_job {
     uint64_t number; /* of the message: unique, and not 0 */
-    size_t depth;    /* of its delivery, below QUEUE_DEPTHS */
-    bool (*is_wanted)(void *user, const struct subscription *member);
+    size_t depth;    /* how many deliveries it has interrupted; below QUEUE_DEPTHS */
+    bool (*is_wanted)(void *user, const struct subscription *member); /* whether it satisfies the member's filter */
     void *user;
 };
 
-/* false: queue_gives_elsewhere need not be asked. */
+/* Whether a group may share a queue with another. If not, queue_gives_elsewhere need not be asked. */
 static inline bool queue_may_have_others(const struct section *group) {
     return group->share.queue_key != 0 && group->shared->n_sections > 1;
 }
 
-/* Call this in the READ for `member`. Returns whether it wants the job, but another group of its queue gets it. */
+/* Whether `member` wants the job, but another group of its queue gets it; deny the READ then. The first call for a job
+ * that a group wants makes the draw. Call this in the READ for `member`. */
 bool queue_gives_elsewhere(struct sections *sections, const struct subscription *member, const struct queue_job *job);
 
 #endif
