@@ -1,11 +1,25 @@
-/* SPDX-License-Identifier: BSD-3-Clause */
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The tests that are named here are in tests/broker/prefix/test_alarms.py, and fail without their rules.
+ */
 #include "plugin/prefix/doubted_alarms.h"
 
 #include "plugin/outbox/confirm.h"
 #include "plugin/outbox/sent_alarms.h"
 
 /* The notes have these bits for each message, and for each prefix of its copies. Their keys are the message's identity
- * (confirm.h), and the prefix's tag or WHOLE_MESSAGE. */
+ * (confirm.h), and the prefix's tag or WHOLE_MESSAGE.
+ *
+ * Suppose that a message has three copies with QoS 2, for the prefixes A, B and C, and all were sent. The client has
+ * sent PUBREC for the first, which therefore is not sent again:
+ *
+ *                                     the message     A            B           C
+ *     the broker lists three copies   IS_LISTED       IS_LISTED    IS_LISTED   IS_LISTED
+ *     B's copy leaves, as A           IS_SUSPECT      IS_CERTAIN
+ *     C's copy leaves, as B                                        HAS_LEFT
+ *
+ * A is certain, because the client has its copy. We still expect a third copy, so ALL_HAVE_LEFT is missing, and alarms
+ * for B and C are repeated. test_a_cut_after_each_copy tries each such history. */
 enum {
     IS_LISTED = 1 << 0,     /* the queue still has a copy of the message that was sent; this prefix had one too */
     IS_SUSPECT = 1 << 1,    /* a copy of the message has left again; this prefix's copy is queued behind a handshake */
@@ -26,7 +40,9 @@ static void note(struct map *notes, uintptr_t identity, uintptr_t tag, uintptr_t
     (void)!map_put(notes, (const void *)(identity | 1), (const void *)tag, (void *)bits);
 }
 
-/* A queued alarm may leave only after CONNECT, and a later copy that gets its prefix would confirm it. So count it as sent. */
+/* A queued alarm may leave only after CONNECT, and a later copy that gets its prefix would confirm it. So count it as
+ * sent, and repeat it (test_a_cut_after_each_copy, with a window of 1). That is needed only behind a copy with QoS 2
+ * (test_an_alarm_with_qos_2_is_not_repeated_unless_it_follows_a_handshake). */
 static void doubt_queued(struct map *notes, struct pending *copy) {
     sent_alarms_keep(copy, copy->handover.qos);
     const struct sent_alarm *sent = sent_alarms_find(copy->schedule, copy->ticket.key);
@@ -44,7 +60,8 @@ void doubted_alarms_listed(struct map *notes, struct outbox *outbox, const struc
         n_unsent += each->copy.qos != 0 && !each->copy.is_sent;
         has_handshake |= each->copy.qos == 2 && each->copy.is_sent;
     }
-    /* The first listed copy that must have been sent begins the doubt. Of a forgotten message, any may have been. */
+    /* The first listed copy that must have been sent begins the doubt: with two unsent candidates, that is the third.
+     * Of a forgotten message, any may have been (test_more_alarms_in_flight_than_the_plugin_remembers_copies). */
     if (message->n_listed != (message->is_guess ? 1 : n_unsent + 1)) {
         return;
     }
@@ -77,8 +94,9 @@ void doubted_alarms_left(struct map *notes, const struct outbox *outbox, const s
     }
 }
 
-/* If no copy has left again, all that were sent wait for PUBCOMP, so the client has them. If the alarm's prefix is not
- * listed, the message is a later report with the same address and payload. */
+/* If no copy has left again, all that were sent wait for PUBCOMP, so the client has them
+ * (test_nothing_is_repeated_without_a_second_copy). If the alarm's prefix is not listed, the message is a later report
+ * with the same address and payload (test_a_later_report_at_the_address_of_the_alarm_does_not_repeat_it). */
 static bool is_in_doubt(const struct map *notes, const struct sent_alarm *sent) {
     const uintptr_t own = bits_of(notes, sent->identity, prefix_tag(schedule_prefix(sent->schedule)));
     const uintptr_t all = own | bits_of(notes, sent->identity, WHOLE_MESSAGE);
