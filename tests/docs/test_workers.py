@@ -253,6 +253,15 @@ def test_a_dead_worker_keeps_its_queue_until_it_is_removed(site, interrupt):
     site.await_only(jobs | later | site.order(30))
 
 
+def test_the_jobs_of_a_removed_worker_run_again(site):
+    Worker(site, STARTS[2]).stop()
+    jobs = site.order(30)
+    Worker(site, STARTS[0])
+    site.run(END_SESSION.strip() + ' -C 30')
+    site.run(manual.example('workers-rerun'))
+    site.await_only(jobs)
+
+
 def test_a_member_that_wants_every_job_survives_a_restart(site):
     command = STARTS[0].replace('.amount>100', '$qos>=0')
     Worker(site, command).stop()
