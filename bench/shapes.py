@@ -305,6 +305,20 @@ def unused(run: Run, hard: bool) -> Callable[[], float]:
     return measure
 
 
+def waiting_note(run: Run, hard: bool) -> Callable[[], float]:
+    """Only ten topics get the note on broken JSON in an hour. The plugin's table has no room for all that wait."""
+    topics = [f'd/{i}' for i in range(400)]
+    expression = "sql:.temp > 30 AND .hum < 40 OR .state IN ('a','b')"
+    broker = run.broker(
+        [[f'{topic}?{expression}' for topic in topics]], settings=['plugin_opt_notes none'] * (not hard)
+    )
+    broker.publish([message(topic, {'temp': 31, 'hum': 30}) for topic in topics])
+    broker.expect(len(topics))
+    burst = [message(topic, {'temp': 21.5, 'hum': 'x'}).replace(b'"x"', b'nan') for topic in topics]
+    broker.publish(burst * 2)
+    return partial(broker.publish, burst)
+
+
 def defer(run: Run, n_clients: int, n_topics: int) -> tuple[float, int]:
     """Let 10 KB wait on each topic. Returns the growth in MB, and all copies that have arrived."""
     broker = run.broker(each(n_clients, 't/%2B?every:1h'))
@@ -489,6 +503,7 @@ SHAPES = {
     'unrelated_paths': Shape(1.8, 1.2, 7, messages(unrelated_paths),
                              'with / without 10,000 other paths on other topics'),
     'ranges': Shape(3, 1.7, 7, messages(ranges), '500 filters: BETWEEN, OR and LIKE / equality'),
+    'waiting_note': Shape(None, 1.5, 7, waiting_note, 'broken JSON on 400 topics: their notes wait / notes are off'),
     'reload': Shape(2.5, 1.2, 5, reload,
                     'SIGHUP, for each entry: 10,000 rules and default filters / 1,000', counted_rounds=1),
     'reconnect_clean': Shape(
