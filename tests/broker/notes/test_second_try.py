@@ -155,3 +155,24 @@ def test_a_long_subscription_keeps_its_own_reason() -> None:
     broker = PluginBroker(CONTROL)
     for n in range(6):
         assert f'unexpected b{n};' in listed_reason(broker, 't' * 5000 + f'?sql:a b{n}')
+
+
+def test_a_looping_client_does_not_push_others_out_of_the_list() -> None:
+    broker = PluginBroker(CONTROL)
+
+    def refuse(name: str, subscription: str) -> None:
+        with pytest.raises(ConnectionError):
+            broker.add_client(name, subscription)
+
+    for n in range(90):
+        refuse(f'device{n}', f'site/{n}?.a=>1')
+    refuse('first', 't?.b=>1')
+    for _ in range(100):
+        refuse('loop', 't?.b=>1')
+    refuse('last', 'u?.b=>1')
+    rows = broker.control('listRefused')['refused']
+    assert {row['client'] for row in rows} == {f'device{n}' for n in range(90)} | {'first', 'loop', 'last'}
+    assert sum(row['count'] for row in rows) == 192
+    for n in range(100):
+        refuse('other', f'other/{n}?.a=>1')
+    assert {row['client'] for row in broker.control('listRefused')['refused']} == {'other'}
