@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Writes the results of `mean:`, `min:` and `max:` (aggregate.h) into a payload.
+ * Writes the results of `mean:`, `min:` and `max:` (aggregate.h) into a payload. Read throttle.h first.
  *
  * Parsing the JSON and printing it again could change its other numbers, its spaces and its order. So only the bytes of
  * each number are replaced: {"t": 21.0, "id": 7} becomes {"t": 20.667, "id": 7}. The locale makes no difference.

@@ -31,9 +31,10 @@
 void confirm_hand_over(struct pending *pending, enum pending_state state, const struct subscription *receiver,
                        const struct mosquitto_evt_acl_check *check, uint64_t order);
 
-/* Treat a restored alarm as handed, because the broker's saved queue may have it. When the client returns, the alarm is
- * sent unless traffic.c finds it in that queue. With alarm->was_handed false, it matches nothing there. If memory runs
- * out, the alarm stays unsent. Not for share groups. */
+/* Treat a restored alarm as handed, because the broker's saved queue may have it. When the client returns, the newest
+ * alarm of a key is sent in any case. An older one usually is not, if traffic.c finds it in that queue. With
+ * alarm->was_handed false, it matches nothing there. If memory runs out, the alarm stays unsent. Not for share
+ * groups. */
 void confirm_restored(struct pending *alarm);
 
 /* Find the newest handed copy of a message. `address` is the broker's pointer to its topic, or NULL to find a restored
@@ -86,8 +87,8 @@ void confirm_queued(struct pending *pending);
 /* Assume that each handed copy may have met a full queue. Call this when the estimate has proved too low. */
 void confirm_distrust_estimate(struct outbox *outbox);
 
-/* Call the first before the broker lists the queue, and the second for each copy that it lists. The others stay
- * PENDING_UNLISTED, and traffic_connected treats them as lost. */
+/* Find out which handed copies are still queued. Call confirm_expect_listing before the broker lists the queue, and
+ * confirm_listed for each copy in it. The others stay PENDING_UNLISTED, and traffic_connected treats them as lost. */
 void confirm_expect_listing(struct outbox *outbox);
 void confirm_listed(struct pending *pending);
 

@@ -19,7 +19,8 @@
 #include "plugin/outbox/pending.h"
 
 /* Settle a handed copy whose probe access control has denied. If it is a standing alarm with tries left, keep it for
- * the next one. Any other copy is treated as by confirm_probed. */
+ * the next try; otherwise free it. A copy that is not an alarm, or has a standby (pending.h), goes to
+ * confirm_probed. */
 void denied_alarms_take(struct pending *copy, uint64_t now_ms);
 
 enum give_up_reason {

@@ -5,7 +5,7 @@
  * A copy can wait in the plugin, or be sent a second time. If a newer message passed it meanwhile, the client would end
  * up with the older value. So a new copy replaces the unsent ones that it makes obsolete (pending_covers), and waits
  * behind the others. An alarm or another *event* (throttle_ticket.is_event) is replaced only if memory is short. Once a
- * copy is handed over, no older one that it would outdate is sent again.
+ * copy is handed over, no older one that shares a field with it is sent again, because that would arrive last.
  */
 #ifndef PLUGIN_ORDERING_H
 #define PLUGIN_ORDERING_H
