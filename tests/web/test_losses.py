@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An operator who has only the console sees where messages are lost."""
 
+import json
 import re
 import signal
 
@@ -190,3 +191,62 @@ def test_topics_break_after_a_slash():
         lines = browser.run(LINES, '#filters td.code')
         assert len(lines) > 1 and all(line.endswith('/') for line in lines[:-1]), lines
         assert ''.join(lines) == topic
+
+
+def test_a_client_with_a_wrong_topic_is_not_judged_on_an_invented_message():
+    broker = start()
+    broker.subscribe('pager', 'cold/temp?.celsius>8')
+    open_page(broker.address)
+    await_counts()
+    Client(broker).publish([('cold/a1/temp', '{"celsius":9}'), ('warm/temp', '{}'), ('door', 'open')])
+    says('#messages', 'cold/a1/temp')
+    browser.click('nav [data-view=filters]')
+    browser.click('#filters a[href*="client=pager"]')
+    for card in '#reason', '#client-reason':
+        says(card, 'Nothing has arrived on cold/temp')
+    says('#no-messages', 'the console has seen messages on cold/a1/temp.')
+    assert not re.search('missing|held back|26.5', browser.text('[data-view=try].columns'))
+    check_accessibility()
+    browser.click('nav [data-view=rules]')
+    says('#access-reason', 'Nothing has arrived on cold/temp')
+
+    browser.click('nav [data-view=try]')
+    Client(broker).publish([('cold/temp', '{"renamed":9}')])
+    says('#client-card', '.celsius is missing')
+
+
+def test_the_full_queue_of_another_client_is_no_gap_in_the_watching():
+    broker = start(SMALL_QUEUES)
+    publisher, slow = Client(broker), Connection(broker.port, 'slow', '')
+    slow.subscribe('orders', 1)  # it never reads again
+    publisher.wait(2)
+    open_page(broker.address)
+    await_counts()
+    browser.wait('drops.lost !== undefined')
+    for _ in range(4):
+        publisher.publish([('orders', '{"amount":500}')] * 25, qos=1)
+        browser.run('return ask("getStats")')  # the console's own queue stays short
+    publisher.wait(2)
+    says('#caveats', 'full queue')
+    try_filter('orders', '.amount>100')
+    says('#delivered', 'Of 100 messages')
+    says('#caveats', 'cannot tell whether these counts are complete')
+    says('#caveats', f"only if the broker's log names {browser.run('return mqtt.id')}")
+    assert browser.text('#gaps') == ''
+
+
+@pytest.mark.parametrize(
+    'fields',
+    [{'v': 'ab' * 35000}, {'k' * 70000: 1}, {f'v{i}': 'x' * 700 for i in range(100)}],
+    ids=['value', 'name', 'many'],
+)
+def test_a_large_payload_leaves_the_page_short_on_a_phone(fields):
+    broker = start()
+    broker.subscribe('billing', 'a?.v=1')
+    Client(broker).publish([('a', json.dumps(fields))], retain=True)
+    browser.look(390, 800)
+    open_page(broker.address + '#topic=a&filter=.v%3D1&client=billing')
+    says('#client-verdict', 'held back')
+    assert browser.run('return document.documentElement.scrollHeight') < 4 * 800
+    if 'v' in fields:
+        says('#payload', ' … (70,000 characters)')

@@ -46,9 +46,31 @@ function showList(mayMove) {
     show($('list-hint'), rows.length ? hint : '');
 }
 
+/** The other topics seen so far that have the most levels in common with a topic filter. @param {string} topicFilter */
+function similarTopics(topicFilter) {
+    const levels = new Set(topicFilter.toLowerCase().split('/').filter(Boolean));
+    const topics = [...seen.latest.keys()].filter((topic) => !isFor(topicFilter, topic));
+    const shared = topics.map(
+        (topic) =>
+            topic
+                .toLowerCase()
+                .split('/')
+                .filter((level) => levels.has(level)).length,
+    );
+    const most = shared.reduce((a, b) => Math.max(a, b), 1);
+    return topics.filter((_, i) => shared[i] == most);
+}
+
 function whyEmpty() {
     if (replay?.isCounting) return ['Loading …'];
-    if (feed.latest.size == 0) return ['No message has arrived yet.', 'Wait for your devices, or publish an example.'];
+    if (feed.latest.size == 0) {
+        const similar = someOf(similarTopics(feed.topic), 3);
+        const advice = similar && `Check the topic: the console has seen messages on ${similar}.`;
+        return [
+            'No message has arrived yet.',
+            advice || 'Check the topic, wait for your devices, or publish an example.',
+        ];
+    }
     if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic or payload contains this.'];
     return [input('unreadable-only').checked ? 'No message is unreadable.' : 'No message would pass.'];
 }

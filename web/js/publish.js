@@ -19,7 +19,7 @@ const isEditing = () => !$('editor').hidden;
 
 function editLabel() {
     if (isEditing()) return 'Close the editor';
-    if (chosenAs == 'placeholder' && chosen != example) return 'Write a message …';
+    if (chosenAs == 'placeholder' && (chosen != example || isCardEmpty())) return 'Write a message …';
     return viewNow() == 'try' ? 'Edit or publish …' : 'Edit …';
 }
 
@@ -118,6 +118,7 @@ $('delete-retained').onclick = prepareDeletion;
 $('edit').onclick = () => {
     showEditor(!isEditing());
     showChosen();
+    refreshSoon();
 };
 $('publish').onclick = async () => {
     show($('published'));

@@ -57,6 +57,7 @@ async function showAccess() {
     );
     const message = chosen;
     try {
+        if (isInvented(message)) throw new Failure(whyNotJudged());
         const {
             allowed,
             rule,

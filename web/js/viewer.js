@@ -8,6 +8,7 @@ const OPEN_ROWS = 150; /* objects and lists are open at first, as long as the tr
 const PAGE_MEMBERS = 100;
 const MAX_HEX_BYTES = 256;
 const MAX_EARLIER_LENGTH = 20; /* of a value that is shown beside the new one */
+const MAX_VALUE_LENGTH = 500; /* "Copy payload" and the editor have the rest */
 
 /** @type {Map<string, number>} by path: how many members are shown, where the user has chosen that; 0: it is folded */
 const memberRows = new Map();
@@ -116,7 +117,10 @@ const nameCell = ({name, path}) => make('span.key', path == '$payload' ? '' : na
 function valueCell(field) {
     const {json, value} = field;
     if (typeof json == 'object') return make('span.soft', json instanceof Map ? '{}' : '[]');
-    return make('span.' + colourOf(field), json?.[0] == '"' ? `"${value}"` : value);
+    const text = json?.[0] == '"' ? `"${value}"` : value;
+    if (value.length <= MAX_VALUE_LENGTH) return make('span.' + colourOf(field), text);
+    const rest = make('span.soft', ` … (${counted(value.length, 'character')})`);
+    return make('span.' + colourOf(field), text.slice(0, MAX_VALUE_LENGTH), rest);
 }
 
 /**
