@@ -51,6 +51,11 @@ class Plant(Site):
         assert text.count(old) == 1, old
         (self.page / name).write_text(text.replace(old, new))
 
+    def publish(self, states, retain=True):
+        """`states` has the payloads by topic."""
+        packets = [mqtt.publication(topic, encode(payload), retain=retain) for topic, payload in states.items()]
+        self.connect('device', expiry_s=0).ping(b''.join(packets))
+
     def follow_rows(self):
         output = self.run(f'cd dashboard; {manual.example("dashboard-follow")}')
         assert b'Hunk' not in output, 'follow.patch no longer fits the example exactly'

@@ -62,18 +62,17 @@ class Tab {
 
     async open(options) {
         await once(this.network.server.listen(0, '127.0.0.1'), 'listening');
-        const connect = (url, chosen) => {
-            this.reconnectPeriod = chosen.reconnectPeriod;
-            this.client = mqtt.connect(url, {...chosen, reconnectPeriod: 20, wsOptions: {origin}});
-            return this.client;
-        };
-        const url = `ws://127.0.0.1:${this.network.server.address().port}`;
-        this.dashboard = load({connect})({url, onChange: () => this.onChange?.(), ...options});
         const count = ({cmd}) => {
             this.packets.all++;
             if (cmd in this.packets) this.packets[cmd]++;
         };
-        this.client.on('packetsend', count).on('packetreceive', count);
+        const connect = (url, chosen) => {
+            this.reconnectPeriod = chosen.reconnectPeriod;
+            this.client = mqtt.connect(url, {...chosen, reconnectPeriod: 20, wsOptions: {origin}});
+            return this.client.on('packetsend', count).on('packetreceive', count);
+        };
+        const url = `ws://127.0.0.1:${this.network.server.address().port}`;
+        this.dashboard = load({connect})({url, onChange: () => this.onChange?.(), ...options});
     }
 
     select(widget, where) {
@@ -88,6 +87,13 @@ class Tab {
 
     cut() {
         this.network.cut();
+    }
+
+    /** Stops reading when the tab subscribes, so that the broker's socket backs up. */
+    async select_and_stall(widget, where) {
+        this.select(widget, where);
+        await this.await_status('Loading');
+        this.network.hold('down');
     }
 
     async await_status(text) {
@@ -114,6 +120,7 @@ class Tab {
         return {
             status: this.dashboard.status(),
             tables: Object.fromEntries(tables),
+            hints: this.dashboard.hints(),
             messages: this.packets.publish,
             subscribes: this.packets.subscribe,
             delay_ms: this.reconnectPeriod,
