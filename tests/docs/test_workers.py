@@ -4,6 +4,7 @@ worker.js. The broker has the page's configuration, with other paths and listene
 
 import json
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -324,6 +325,11 @@ def test_jobs_with_qos_0_are_queued_and_run_one_after_the_other(site, language):
     site.shop.ping(live)
     site.done.await_line(jobs[-1], times=2)
     assert site.done.lines == [job + '\n' for job in jobs for _ in range(2)]
+
+
+def test_the_page_names_the_version_of_paho_that_setup_installs():
+    [package] = re.findall(r'`pip install (\S+)`', manual.example('workers-library'))
+    assert f"'{package}'" in (manual.ROOT / 'scripts/setup').read_text()
 
 
 def test_the_page_names_the_version_of_mqtt_js_that_runs_here():
