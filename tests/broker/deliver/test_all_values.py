@@ -91,6 +91,11 @@ def test_other_forms_are_refused():
         assert tool('check', text).returncode != 0, text
 
 
+@pytest.mark.parametrize('path', ['[*].a', '[*][0]'])
+def test_a_longer_path_is_refused_as_a_whole(path):
+    assert f'unexpected {path};' in tool('check', f"sql:zone{path} = 'a'").stderr
+
+
 def test_two_values_at_once_are_no_mistake():
     assert 'two values' in tool('check', "sql:zone = 'a' AND zone = 'b'").stderr
     assert 'two values' not in tool('check', "sql:zone[*] = 'a' AND zone[*] = 'b'").stderr
