@@ -4,7 +4,8 @@
  *
  * Workers on $share/w/t?.v>0 and $share/w/t?.v>5 are in two groups in the broker, so {"v":9} would be worked on twice.
  * With this setting, the groups of one share name and topic filter form a *queue*, and only one of those that want a
- * job gets it. A queue stores no messages. Its groups must also have one login and equal rules (sections_share_queue).
+ * job gets it. A queue stores no messages. All its members must also have the same *login*, or user name, and equal
+ * rules. Otherwise one that may not read a job could take it from one that may (sections_share_queue).
  *
  * The broker still calls READ for one member of each group. At the first group that wants the job, we draw among that
  * and the later ones that want it, and deny the READs of the others. Groups with connected members are preferred, and a
