@@ -5,15 +5,17 @@
  * Workers on $share/w/t?.v>0 and $share/w/t?.v>5 are in two groups in the broker, so {"v":9} would be worked on twice.
  * With this setting, the groups of one share name and topic filter form a *queue*, and only one of those that want a
  * job gets it. A queue stores no messages. All its members must also have the same *login*, or user name, and equal
- * rules. Otherwise one that may not read a job could take it from one that may (sections_share_queue).
+ * access rules in the config_file. Otherwise one that may not read a job could take it from one that may
+ * (sections_share_queue).
  *
  * The broker still calls READ for one member of each group. At the first group that wants the job, we draw among that
- * and the later ones that want it, and deny the READs of the others. Groups with connected members are preferred, and a
- * group's chance follows their number. A draw never picks an earlier group, whose READ is over. So if its result is
- * lost, the job can arrive twice, but it does arrive.
+ * and the later ones that want it, and deny the READs of the others. Groups with connected members come first, then
+ * those that queue jobs for offline members. Among equals, a group with twice as many connected members has twice the
+ * chance; if none is connected, all members count.
  *
- * After a change of members, the next job sorts the groups of its topic filter into queues. Without memory for that,
- * each group gets its own copy.
+ * After a change of members, we sort the groups of that topic filter into queues again, and forget the last draw.
+ * A draw never picks an earlier group, whose READ is over, so a second draw can duplicate a job, but cannot lose it.
+ * Without memory for the sorting, each group gets its own copy.
  */
 #ifndef PLUGIN_QUEUES_H
 #define PLUGIN_QUEUES_H

@@ -31,10 +31,11 @@
 void confirm_hand_over(struct pending *pending, enum pending_state state, const struct subscription *receiver,
                        const struct mosquitto_evt_acl_check *check, uint64_t order);
 
-/* Treat a restored alarm as handed, because the broker's saved queue may have it. When the client returns, the newest
- * alarm of a key is sent in any case. An older one usually is not, if traffic.c finds it in that queue. With
- * alarm->was_handed false, it matches nothing there. If memory runs out, the alarm stays unsent. Not for share
- * groups. */
+/* Treat an alarm from the state file as handed, because the broker's saved queue may have it. When the client returns,
+ * the alarm is sent, unless the broker lists it in that queue. Some are sent even if an equal message is listed: those
+ * with was_handed false, the newest of each key, and more after a crash (is_sent_anyway in traffic.c).
+ *
+ * If memory runs out, the alarm stays unsent. Not for share groups. */
 void confirm_restored(struct pending *alarm);
 
 /* Find the newest handed copy of a message. `address` is the broker's pointer to its topic, or NULL to find a restored

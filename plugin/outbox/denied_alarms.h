@@ -10,8 +10,9 @@
  *                                               +-- it ends, or its key has a newer alarm --> gone
  *
  * A denied alarm is kept in the tables of sent_alarms.h, so it ends and is saved like those. Most denied alarms are
- * hidden for good. They therefore have memory limits of their own, and only a few are tried at a time. The log names a
- * subscription that has many.
+ * hidden for good. They therefore have memory limits of their own: a client's max_waiting_bytes for each schedule, and
+ * a quarter of that of all clients in total. Only a few are tried at a time. The log names a subscription that has
+ * many.
  */
 #ifndef PLUGIN_DENIED_ALARMS_H
 #define PLUGIN_DENIED_ALARMS_H
