@@ -246,6 +246,7 @@ def test_a_large_payload_leaves_the_page_short_on_a_phone(fields):
     Client(broker).publish([('a', json.dumps(fields))], retain=True)
     browser.look(390, 800)
     open_page(broker.address + '#topic=a&filter=.v%3D1&client=billing')
+    says('#facts', 'retained')
     says('#client-verdict', 'held back')
     assert browser.run('return document.documentElement.scrollHeight') < 4 * 800
     if 'v' in fields:

@@ -57,7 +57,6 @@ async function showAccess() {
     );
     const message = chosen;
     try {
-        if (isInvented(message)) throw new Failure(whyNotJudged());
         const {
             allowed,
             rule,
@@ -70,8 +69,13 @@ async function showAccess() {
             rules: condition ? [{name: 'new', topic: message.topic, [access]: condition}] : undefined,
             ...describedWhole(message),
         });
-        showVerdict('access-verdict', allowed, allowed ? '✓ allowed by the rules' : '– denied');
-        showSentences('access-reason', [!allowed && (condition ? reason : `Rule ${rule}: ${reason}`), ...notes]);
+        if (isInvented(message)) {
+            showVerdict('access-verdict', false, '');
+            showSentences('access-reason', [whyNotJudged(), ...notes]);
+        } else {
+            showVerdict('access-verdict', allowed, allowed ? '✓ allowed by the rules' : '– denied');
+            showSentences('access-reason', [!allowed && (condition ? reason : `Rule ${rule}: ${reason}`), ...notes]);
+        }
     } catch (error) {
         showVerdict('access-verdict', false, '');
         showSentences('access-reason', [textOf(error)]);

@@ -96,6 +96,12 @@ class Tab {
         this.network.hold('down');
     }
 
+    /** Publishes behind the tab's requests, if it is connected, and returns whether it is. */
+    publish_mark() {
+        if (this.client.connected) this.client.publish('mark', '');
+        return this.client.connected;
+    }
+
     async await_status(text) {
         while (!this.dashboard.status().includes(text)) await new Promise((resolve) => (this.onChange = resolve));
     }
