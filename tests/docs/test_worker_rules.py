@@ -7,10 +7,9 @@ import signal
 
 import mqtt
 import pytest
+from cases import to_close
 from connection import PATIENCE_S
-from worker import LEAVE, STARTS, Site, Worker, in_both_languages
-
-pytestmark = in_both_languages
+from worker import LEAVE, STARTS, JavaScript, Site, Worker, in_both_languages, replaced
 
 SUCCEEDS, FAILS, HANGS = 500, 666, 777  # amounts. A job that hangs first publishes "over", behind any PUBACK
 
@@ -40,7 +39,7 @@ def gated(language):
 
 class Shop(Site):
     def __init__(self, more_lines=''):
-        super().__init__('log_type all\nset_tcp_nodelay true\n' + more_lines)
+        super().__init__('log_type all\n' + more_lines)
 
     def send(self, *numbers, amount=SUCCEEDS, qos=1):
         jobs = (json.dumps({'id': number, 'amount': amount}).encode() for number in numbers)
@@ -85,6 +84,7 @@ def exit_status(worker):
     return status
 
 
+@in_both_languages
 def test_a_job_outlasts_the_keepalive(language):
     site = Shop()
     busy_worker(site, language.with_keepalive(gated(language), 2))
@@ -95,6 +95,7 @@ def test_a_job_outlasts_the_keepalive(language):
 
 
 @pytest.mark.parametrize('ends_offline', [True, False])
+@in_both_languages
 def test_a_job_from_before_a_crash_does_not_acknowledge_a_later_one(language, ends_offline):
     site = Shop()
     worker = Worker(site, STARTS[0], gated(language))
@@ -117,6 +118,7 @@ def test_a_job_from_before_a_crash_does_not_acknowledge_a_later_one(language, en
     assert site.queue() == [2]
 
 
+@in_both_languages
 def test_a_failed_job_stays_queued_if_its_report_is_denied(language, tmp_path):
     (tmp_path / 'acl').write_text('topic orders\n')
     site = Shop(f'acl_file {tmp_path}/acl\n')
@@ -128,20 +130,58 @@ def test_a_failed_job_stays_queued_if_its_report_is_denied(language, tmp_path):
     assert (site.started(), site.queue()) == ([1], [1, 2])
 
 
-@pytest.mark.parametrize('how, amount', [(signal.SIGINT, SUCCEEDS), (signal.SIGTERM, FAILS)])
-def test_a_stopping_worker_finishes_its_job_and_leaves_the_others_queued(language, how, amount):
+@pytest.mark.parametrize('how, amount, queue', [(signal.SIGINT, SUCCEEDS, [2, 3]), (signal.SIGTERM, FAILS, [1, 2, 3])])
+@in_both_languages
+def test_a_stopping_worker_finishes_its_job_and_leaves_the_others_queued(language, how, amount, queue):
+    """A job that fails now stays queued too, because the signal may have ended a program that it started."""
     site = Shop()
     worker = busy_worker(site, gated(language), amount=amount)
     site.send(2, 3)
     ask_to_stop(worker, how)
     site.end(3, 2, 1)
     assert exit_status(worker) == 0
-    assert (site.started(), site.queue()) == ([1], [2, 3])
+    assert (site.started(), site.queue()) == ([1], queue)
     site.log.await_line('Received PINGREQ from w1')  # of queue(), so the log is complete
     assert site.log.having('Received DISCONNECT from w1')
-    assert len(site.log.having('Received PUBLISH from w1')) == (amount == FAILS)
+    assert not site.log.having('Received PUBLISH from w1')
 
 
+@pytest.mark.parametrize('amount, queue', [(SUCCEEDS, [2]), (FAILS, [1, 2])])
+def test_a_signal_comes_while_a_job_blocks_node_js(amount, queue):
+    site = Shop()
+    work = f"""
+        console.log(job);
+        while (!require('fs').existsSync('1'));
+        if (JSON.parse(job).amount === {FAILS}) throw new Error('bad job')"""
+    # The worker waits after each PUBACK, so that the next job and the signal are ready in one turn of its event loop.
+    program = replaced(
+        JavaScript().with_work(work, None),
+        'messageId & 255]));',
+        "messageId & 255])); while (!require('fs').existsSync('2'));",
+    )
+    worker = busy_worker(site, program, amount=amount)
+    site.send(2)
+    worker.process.send_signal(signal.SIGINT)
+    site.end(1)
+    if amount == SUCCEEDS:
+        site.log.await_line('Sending PUBLISH to w1', times=2)
+        site.shop.ping()
+    site.end(2)
+    assert exit_status(worker) == 0
+    assert (site.started(), site.queue()) == ([1], queue)
+
+
+@in_both_languages
+def test_a_worker_stops_although_the_broker_does_not_answer(language):
+    site = Shop()
+    worker = Worker(site, STARTS[0], language.plain.replace('closeLimitMs = 5000', 'closeLimitMs = 1'))
+    site.process.send_signal(signal.SIGSTOP)
+    to_close.append(lambda: site.process.send_signal(signal.SIGCONT))
+    ask_to_stop(worker)
+    assert exit_status(worker) == 0
+
+
+@in_both_languages
 def test_a_stopping_worker_finishes_the_jobs_with_qos_0_that_it_has(language):
     """The broker has no copy of them, also of those that come during the last job."""
     site = Shop('upgrade_outgoing_qos false\n')
@@ -150,7 +190,7 @@ def test_a_stopping_worker_finishes_the_jobs_with_qos_0_that_it_has(language):
     program = program.replace(
         'put(Job(message, self.connection))', "put(Job(message, self.connection)); log('has come')"
     )
-    worker = busy_worker(site, program, qos=0)
+    worker = busy_worker(site, program, qos=0, amount=FAILS)
     site.send(2, 3, qos=0)
     worker.log.await_line('has come', times=3)
     ask_to_stop(worker)
@@ -161,8 +201,10 @@ def test_a_stopping_worker_finishes_the_jobs_with_qos_0_that_it_has(language):
     site.end(4)
     assert exit_status(worker) == 0
     assert len(worker.log.having('finished')) == 4
+    assert len(site.log.having('Received PUBLISH from w1')) == 1  # the report of the first job
 
 
+@in_both_languages
 def test_a_second_signal_ends_a_worker_at_once(language):
     site = Shop()
     worker = busy_worker(site, gated(language))
@@ -172,6 +214,7 @@ def test_a_second_signal_ends_a_worker_at_once(language):
     assert site.queue() == [1]
 
 
+@in_both_languages
 def test_a_stopping_worker_does_not_undo_leave(language):
     site = Shop()
     old = busy_worker(site, gated(language))
@@ -187,18 +230,24 @@ def test_a_stopping_worker_does_not_undo_leave(language):
 
 
 @pytest.mark.parametrize('fails_first', [True, False])
+@in_both_languages
 def test_a_worker_that_is_offline_stops_without_reconnecting(language, fails_first):
     """Its job fails, and it must not wait for ever to report that."""
     site = Shop()
-    worker = busy_worker(site, gated(language), amount=FAILS)
+    # This log line shows that the worker has decided to report the job.
+    program = gated(language).replace(
+        'await client.publishAsync(', "console.error('reports'); await client.publishAsync("
+    )
+    program = program.replace('self.answers.clear()', "self.answers.clear(); log('reports')")
+    worker = busy_worker(site, program, amount=FAILS)
     site.stop()
     if fails_first:
         site.end(1)
-        worker.log.await_line('finished 1.')
+        worker.log.await_line('reports')
     ask_to_stop(worker)
     site.start()
     site.restart()
     site.end(1)
-    assert exit_status(worker) == 1
-    worker.log.await_line('Cannot report a failed job')
+    assert exit_status(worker) == (1 if fails_first else 0)
+    assert bool(worker.log.having('Cannot report a failed job')) == fails_first
     assert (len(worker.log.having('ready')), site.queue()) == (1, [1])

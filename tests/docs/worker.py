@@ -31,7 +31,10 @@ let quietRounds = 0;
 client.on('connect', () => client.stream.setNoDelay());
 client.on('packetreceive', ({cmd}) => cmd === 'unsuback' || (quietRounds = 0));
 process.on('SIGUSR2', async () => {
-    for (quietRounds = 0; quietRounds < 3; quietRounds++) await client.unsubscribeAsync('none');
+    for (quietRounds = 0; quietRounds < 3; quietRounds++) {
+        await client.unsubscribeAsync('none');
+        if (runningJobs.size) quietRounds = 0;
+    }
     console.log('idle');
 });"""
 
@@ -108,7 +111,7 @@ class Site(Process):
     def start(self):
         lines = re.sub(r'/usr/\S+', PLUGIN, self.configuration.replace('/var/lib/mosquitto', str(self.folder)))
         lines = re.sub('(?m)^(listener|allow_anonymous|password_file|acl_file) .*', '', lines)
-        lines += f'allow_anonymous true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
+        lines += f'allow_anonymous true\nset_tcp_nodelay true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
         broker = Mosquitto(self.folder, lines + self.more_lines)
         self.watch(broker, broker.stdout)
         assert broker.has_started, broker.log
@@ -118,6 +121,13 @@ class Site(Process):
         client = Connection(str(self.folder / 'socket'), name, '')
         to_close.append(client.socket.close)
         return client
+
+    def add_stopped_worker(self, command):
+        """Leave the session that this command would leave, without the cost of starting a program."""
+        *_, name, expression = shlex.split(command)
+        client = self.connect(name)
+        client.subscribe(f'$share/workers/orders?{expression}', 1)
+        client.disconnect()
 
     def restart(self):
         self.stop()
@@ -168,7 +178,7 @@ class Worker(Process):
         process = subprocess.Popen(
             install(program.replace('11883', str(site.port)), command, site.folder),
             cwd=site.folder,
-            env=os.environ | {'NODE_PATH': str(MODULES)},
+            env=os.environ | {'NODE_PATH': str(MODULES), 'NODE_EXTRA_CA_CERTS': ''},  # certificates slow Node's start
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
