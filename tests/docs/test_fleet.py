@@ -132,7 +132,7 @@ def test_a_dry_run_for_a_sleeping_device():
     operator.ping(mqtt.publication(CONTROL, json.dumps({'commands': [command, mistake]}).encode()))
     [answer] = arrived(operator)
     right, wrong = (response['data']['result'] for response in json.loads(answer.payload)['responses'])
-    assert right == 'delivered' != wrong
+    assert (right, wrong) == ('delivered', 'unknown')
 
 
 def test_an_audience_in_user_properties(fleet):
