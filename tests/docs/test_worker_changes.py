@@ -43,7 +43,7 @@ class Fleet:
     """Workers, and a shop that publishes all the time, and also after each step."""
 
     def __init__(self, topics=('orders',), configuration=FOR_WORKERS):
-        self.site = Site('set_tcp_nodelay true\n', configuration)
+        self.site = Site(configuration=configuration)
         self.topics, self.is_paused = topics, True
         self.jobs, self.numbers = [], itertools.count()
         self.running, self.processes = {}, defaultdict(list)

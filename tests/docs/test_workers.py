@@ -18,6 +18,7 @@ import pytest
 from cases import to_close
 from connection import PATIENCE_S
 from production import FOR_WORKERS, PATH
+from seed import IS_LONG
 from worker import (
     CHANGE,
     END_SESSION,
@@ -99,6 +100,7 @@ def test_three_workers_share_the_jobs_through_a_restart(site, language):
 
 # The filters of a rollout, as the page writes them, and the amounts that each wants.
 FIRST_FILTER, NEW_FILTER, ANY_JOB = (shlex.split(command)[-1] for command in (STARTS[0], CHANGE, ROLL_BACK))
+NAMES = ('w1', 'w2', 'w3') if IS_LONG else ('w1', 'w2')
 AMOUNTS = {10, 70, 500}
 WANTED = {None: AMOUNTS, FIRST_FILTER: {500}, NEW_FILTER: {70, 500}, ANY_JOB: AMOUNTS}
 
@@ -113,11 +115,11 @@ def with_paho(site, name, expression):
 
 
 class Rollout:
-    """Three workers, which begin without a filter, and a shop that never pauses."""
+    """Workers, which begin without a filter, and a shop that never pauses."""
 
     def __init__(self, site, start):
         self.site, self.start = site, start
-        self.filters = {name: [None] for name in ('w1', 'w2', 'w3')}  # while a worker changes, it has one of two
+        self.filters = {name: [None] for name in NAMES}  # while a worker changes, it has one of two
         self.workers = {name: [start(site, name, None)] for name in self.filters}
         self.due, self.allowed = set(), set()
         self.lock, self.is_over = threading.Lock(), threading.Event()
@@ -137,7 +139,7 @@ class Rollout:
                 self.allowed.add(job + '\n')
 
     def keep_ordering(self):
-        while not self.is_over.wait(0.02):
+        while not self.is_over.wait(0.02 if IS_LONG else 0.1):
             with self.lock:
                 self.order()
 
@@ -184,9 +186,9 @@ class Rollout:
 def test_a_filter_is_adopted_changed_and_rolled_back_under_traffic(site, start):
     rollout = Rollout(site, start)
     for expression in FIRST_FILTER, NEW_FILTER, FIRST_FILTER, ANY_JOB:
-        for name in 'w1', 'w2', 'w3':
+        for name in NAMES:
             rollout.change(name, expression)
-            if (expression, name) in [(NEW_FILTER, 'w1'), (ANY_JOB, 'w3')]:
+            if (expression, name) in [(NEW_FILTER, 'w1'), (ANY_JOB, NAMES[-1])]:
                 rollout.restart_broker()
     runs = Counter(job for jobs in rollout.end() for job in jobs)  # QoS 1 may repeat a job on one worker
     assert rollout.due - set(site.done.lines) == set()
@@ -195,8 +197,7 @@ def test_a_filter_is_adopted_changed_and_rolled_back_under_traffic(site, start):
 
 
 def test_a_stopped_worker_has_the_only_copy_of_jobs_that_only_its_old_filter_wants(site):
-    Worker(site, CHANGE).stop()
-    site.log.await_line('Client w1 ')
+    site.add_stopped_worker(CHANGE)
     Worker(site, STARTS[1])
     small, large = site.order(10, amount=70), site.order(10)
     site.await_only(large)
@@ -216,7 +217,7 @@ def test_without_per_name_a_job_runs_twice_while_the_filters_differ():
 
 @in_both_languages
 def test_a_narrower_filter_keeps_the_queue(site, language):
-    Worker(site, CHANGE, language.plain).stop()
+    site.add_stopped_worker(CHANGE)
     jobs = site.order(30, amount=70)
     Worker(site, STARTS[0], language.plain).stop()
     site.restart()
@@ -237,7 +238,7 @@ def test_unsubscribing_from_the_old_filter_ends_the_new_one(site):
 
 @pytest.mark.parametrize('interrupt', [Site.restart, Site.crash_after_a_save])
 def test_a_dead_worker_keeps_its_queue_until_it_is_removed(site, interrupt):
-    Worker(site, STARTS[0]).stop()
+    site.add_stopped_worker(STARTS[0])
     Worker(site, STARTS[2]).stop(signal.SIGKILL)
     interrupt(site)
     jobs = site.order(60)
@@ -255,7 +256,7 @@ def test_a_dead_worker_keeps_its_queue_until_it_is_removed(site, interrupt):
 
 
 def test_the_jobs_of_a_removed_worker_run_again(site):
-    Worker(site, STARTS[2]).stop()
+    site.add_stopped_worker(STARTS[2])
     jobs = site.order(30)
     Worker(site, STARTS[0])
     site.run(END_SESSION.strip() + ' -C 30')
@@ -265,7 +266,7 @@ def test_the_jobs_of_a_removed_worker_run_again(site):
 
 def test_a_member_that_wants_every_job_survives_a_restart(site):
     command = STARTS[0].replace('.amount>100', '$qos>=0')
-    Worker(site, command).stop()
+    site.add_stopped_worker(command)
     site.restart()
     site.publish('any job')
     Worker(site, command)
@@ -273,16 +274,7 @@ def test_a_member_that_wants_every_job_survives_a_restart(site):
 
 
 @in_both_languages
-def test_a_failed_job_is_kept_and_blocks_nothing(site, language):
-    site.collect_failures('-E')
-    Worker(site, STARTS[0], throwing(language))
-    site.publish(BAD_JOB)
-    site.await_only(site.order(3))
-    assert site.collect_failures('-C 1') == [BAD_JOB]
-
-
-@in_both_languages
-def test_the_rights_of_a_worker(tmp_path, language):
+def test_with_the_rights_of_the_page_a_failed_job_is_kept_and_blocks_nothing(tmp_path, language):
     (tmp_path / 'acl').write_text('topic write orders\n' + manual.example('workers-acl').replace('worker', 'w1'))
     site = Site(f'acl_file {tmp_path}/acl\n')
     site.collect_failures('-u w1 -E')
@@ -303,7 +295,7 @@ def test_a_job_that_never_ends_counts_as_failed(site, language):
 
 @in_both_languages
 def test_jobs_run_one_after_the_other(site, language):
-    Worker(site, STARTS[0], language.plain).stop()
+    site.add_stopped_worker(STARTS[0])
     jobs = site.order(3)
     site.restart()
     Worker(site, STARTS[0], two_steps(language))
@@ -318,8 +310,7 @@ def test_jobs_with_qos_0_are_queued_and_run_one_after_the_other(site, language):
     queued, live = (
         b''.join(mqtt.publication('orders', job.encode(), []) for job in half) for half in (jobs[:20], jobs[20:])
     )
-    Worker(site, STARTS[0], language.plain).stop()
-    site.log.await_line('Client w1 ')
+    site.add_stopped_worker(STARTS[0])
     site.shop.ping(queued)
     Worker(site, STARTS[0], two_steps(language))
     site.shop.ping(live)
@@ -403,7 +394,7 @@ def test_a_refused_login_is_tried_again(site, language):
 
 @in_both_languages
 def test_leaving_under_a_wrong_name_says_so(site, language):
-    Worker(site, STARTS[2], language.plain).stop()
+    site.add_stopped_worker(STARTS[2])
     Worker(site, LEAVE.replace('w3', 'w33'), language.plain, answer='w33 was not a member')
     Worker(site, LEAVE, language.plain, answer='w3 has left').stop()
     Worker(site, LEAVE, language.plain, answer='w3 was not a member')
