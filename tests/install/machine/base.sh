@@ -8,7 +8,7 @@ guest_packages=(
     linux-image-cloud-amd64 tiny-initramfs busybox-static # the kernel's package demands a tool for initrds
     systemd-sysv dbus mount procps
     mosquitto mosquitto-clients libjansson4
-    python3-venv python3-paho-mqtt curl
+    python3-venv python3-paho-mqtt curl jq
     docker.io docker-cli docker-compose
 )
 
@@ -38,6 +38,13 @@ make_guest() {
     copy_broker "$1/image"
     cp "$system"/boot/vmlinuz-* "$1/kernel"
     mkfs.ext4 -q -E lazy_itable_init=0 -d "$system" "$1/disk" 3G
+}
+
+# Only Debian unstable has a profile for Mosquitto. The machine's disk lacks these packages, because they would compile all
+# their profiles at each boot.
+make_apparmor() {
+    use_suite "$work/apt" unstable deb
+    (cd "$1" && source_apt "$work/apt" apt-get download {apparmor,libapparmor1}/unstable)
 }
 
 add_shell() {

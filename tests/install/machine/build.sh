@@ -4,7 +4,8 @@
 #     build.sh FOLDER COMMIT
 #
 # Puts the machine into FOLDER: kernel, initrd, disk, and the second disk "home". There the user has a clone, its package,
-# its Docker image, and in old/ the package of COMMIT. If $TEST_PACKAGE names a .deb file, that replaces the clone's package.
+# its Docker image, the package of COMMIT in old/, and AppArmor's packages in apparmor/.
+# If $TEST_PACKAGE names a .deb file, that replaces the clone's package.
 #
 # The parts that do not depend on this tree are kept in .deps/machine. Remove that folder to get a newer Debian.
 set -o pipefail
@@ -67,6 +68,7 @@ exec {lock}> "$kept/lock"
 flock "$lock"
 keep guest make_guest
 keep builder make_builder
+keep apparmor make_apparmor
 keep "$old_commit" make_old_package
 
 if [ -n "${TEST_PACKAGE:-}" ]; then
@@ -76,6 +78,7 @@ else
 fi
 build_image
 cp -r "$kept/$old_commit" "$home/old"
+cp -r "$kept/apparmor" "$home"
 copy_tree "$home/clone"
 chown -R 1000:1000 "$home"
 mkfs.ext4 -q -E lazy_itable_init=0 -d "$work/home" "$result/home" 256M

@@ -2,6 +2,7 @@
 """What the machine's user does in several cases."""
 
 import base64
+import json
 import re
 import subprocess
 import tempfile
@@ -11,6 +12,7 @@ import manual
 
 BROKER_CONF = '/etc/mosquitto/mosquitto.conf'
 PLUGIN_CONF = '/etc/mosquitto/00-subscription-filter.conf'
+LOG = '/var/log/mosquitto/mosquitto.log'
 SUBSCRIBE = 'mosquitto_sub -q 1 -W 180'
 PUBLISH = 'mosquitto_pub -q 1'
 PREFIX = '?$payload>25/'
@@ -45,6 +47,21 @@ def first_with_prefix(machine):
     """As first_delivery, for the client of add_prefix. Returns the topic too."""
     machine.run(f'{PUBLISH} -t home/hall -m 19; {PUBLISH} -t home/hall -m 26')
     return machine.run(f'{SUBSCRIBE} -c -i callbacks -t other -v -C 1')
+
+
+def control(machine, command):
+    """The answer of the control API."""
+    topic, request = '$CONTROL/subscription-filter/v1', json.dumps({'commands': [command]})
+    return machine.run(f"mosquitto_rr -W 180 -t '{topic}' -e '{topic}/response' -m '{request}'")
+
+
+def check_console(machine):
+    """The page, its WebSockets, and the list of filters, which has that of add_filter."""
+    tools = 'root=. deadline_s=180; . tests/install/console.sh'
+    machine.run(f'{tools}; has_console localhost:8080')
+    assert machine.run(f'{tools}; handshake 127.0.0.1:9001 http://localhost:8080') == '101'
+    assert machine.run(f'{tools}; handshake 127.0.0.1:9001 http://other.invalid').endswith('closed')
+    assert 'reader' in control(machine, {'command': 'listFilters'})
 
 
 def read_column(table, system):

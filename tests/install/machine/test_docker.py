@@ -10,6 +10,7 @@ from steps import (
     add_prefix,
     add_rule,
     add_schema,
+    check_console,
     check_protobuf,
     first_delivery,
     first_with_prefix,
@@ -29,15 +30,6 @@ def container(machine):
 def await_broker(machine):
     assert machine.run('docker compose ps --all --format "{{.State}}"') == 'running'
     machine.wait_for(f'{PUBLISH} -t ready -n')
-
-
-def check_console(machine):
-    tools = 'root=. deadline_s=180; . tests/install/console.sh'
-    machine.run(f'{tools}; has_console localhost:8080')
-    assert machine.run(f'{tools}; handshake 127.0.0.1:9001 http://localhost:8080') == '101'
-    assert machine.run(f'{tools}; handshake 127.0.0.1:9001 http://other.invalid').endswith('closed')
-    control, request = '$CONTROL/subscription-filter/v1', '{"commands":[{"command":"listFilters"}]}'
-    assert 'reader' in machine.run(f"mosquitto_rr -W 180 -t '{control}' -e '{control}/response' -m '{request}'")
 
 
 def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):

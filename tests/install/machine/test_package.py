@@ -7,6 +7,7 @@ import manual
 import pytest
 from steps import (
     BUILD,
+    LOG,
     PLUGIN_CONF,
     PREFIX,
     PUBLISH,
@@ -22,8 +23,6 @@ from steps import (
     install,
     read_column,
 )
-
-LOG = '/var/log/mosquitto/mosquitto.log'
 
 
 def test_a_filter_survives_a_reload_and_a_reboot(machine):
