@@ -404,10 +404,18 @@ static unsigned n_runs(void) {
     return wanted.runs > 0 ? wanted.runs : wanted.seed == NULL && test_long() ? LONG_RUNS : 1;
 }
 
+/* With sanitizers, the plain histories are shorter, because CI has already played them whole without. */
+#ifdef __SANITIZE_ADDRESS__
+enum { IS_SANITIZED = true };
+#else
+enum { IS_SANITIZED = false };
+#endif
+
 static unsigned n_steps(void) {
     return wanted.steps > 0                 ? wanted.steps
            : test_long()                    ? 1000
            : run.in_doubt || run.is_indexed ? ORDINARY_STEPS
+           : IS_SANITIZED                   ? ORDINARY_STEPS / 2
            : has(REPLAYS)                   ? ORDINARY_STEPS
            : has(PREFIXES)                  ? 500
            : has(TURNS | CHANGED)           ? 800
@@ -432,7 +440,8 @@ static bool execute_and_count(void) {
 }
 
 static void check_coverage(void) {
-    bool is_whole = run.plugin != NULL && wanted.steps == 0 && wanted.skip == NULL;
+    bool is_whole = run.plugin != NULL && wanted.steps == 0 && wanted.skip == NULL &&
+                    n_steps() >= ORDINARY_STEPS;
     CHECK(!has(PREFIXES) || !is_whole || run.colliding > 0,
           "no copy with a prefix was judged beside another subscription");
     CHECK(!has(PER_NAME) || !is_whole || run.contested > 0,
