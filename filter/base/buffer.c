@@ -21,9 +21,7 @@ static bool grow(struct sf_buffer *buffer, size_t needed) {
     if (at == NULL) {
         return false;
     }
-    if (buffer->bytes > 0) {
-        memcpy(at, buffer->data, buffer->bytes);
-    }
+    sf_copy(at, buffer->data, buffer->bytes);
     buffer->data = at;
     buffer->capacity = capacity;
     return true;

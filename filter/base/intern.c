@@ -142,9 +142,7 @@ static enum sf_status add(struct sf_intern *intern, uint32_t scope, struct sf_te
         free(copy);
         return SF_E_NOMEM;
     }
-    if (text.bytes > 0) {
-        memcpy(copy, text.data, text.bytes);
-    }
+    sf_copy(copy, text.data, text.bytes);
     copy[text.bytes] = '\0';
     uint32_t id = take_id(intern);
     intern->entries[id] = (struct sf_interned){

@@ -46,9 +46,7 @@ const struct sf_text *projection_cache_find(const struct projection_cache *cache
 }
 
 static struct sf_text copy_text(char *to, struct sf_text text) {
-    if (text.bytes > 0) {
-        memcpy(to, text.data, text.bytes);
-    }
+    sf_copy(to, text.data, text.bytes);
     return (struct sf_text){to, text.bytes};
 }
 
