@@ -156,12 +156,9 @@ static const char *judge(struct matcher *matcher, const struct subject *subject,
     }
     subject_note_topic(subject, json_string_value(json_object_get(attrs, "$topic")), print_once,
                        matcher);
-    const struct log_record_value *payload = &matcher->record.values[LOG_PAYLOAD];
-    const bool is_deletion = json_is_true(json_object_get(attrs, "$retain")) &&
-                             payload->json.data && payload->text.bytes == 0;
     const bool arrives =
         !filter || (sf_eval(filter, matcher->message) == SF_TRUE &&
-                    simulator_try_first(filter, matcher->message, is_deletion) != THROTTLE_DROP);
+                    simulator_try_first(filter, matcher->message) != THROTTLE_DROP);
     return arrives ? "match" : "nomatch";
 }
 
