@@ -53,9 +53,8 @@ void per_levels_write_notes(const char *topic_filter, const struct sf_filter *fi
     int n_named = 0, n_differing = 0;
     long index = 0;
     for (size_t i = options->starts[SF_LIST_PER]; i < options->starts[SF_LIST_PER + 1]; i++) {
-        bool is_property;
-        const struct sf_text name = sf_filter_field_name(filter, options->slots[i], &is_property);
-        if (!is_property && sf_text_starts_with(name, start)) {
+        const struct sf_text name = sf_filter_field_name(filter, options->slots[i]);
+        if (!sf_filter_is_property(filter, options->slots[i]) && sf_text_starts_with(name, start)) {
             index = strtol(name.data + strlen(start), NULL, 10);
             n_named++;
             n_differing += can_differ(&wildcards, index);
