@@ -98,7 +98,8 @@ class Tab {
 
     /** Publishes behind the tab's requests, if it is connected, and returns whether it is. */
     publish_mark() {
-        if (this.client.connected) this.client.publish('mark', '');
+        // An empty payload would go out as an empty WebSocket frame, which Mosquitto takes for a protocol error.
+        if (this.client.connected) this.client.publish('mark', 'x');
         return this.client.connected;
     }
 
