@@ -235,19 +235,21 @@ def test_the_full_queue_of_another_client_is_no_gap_in_the_watching():
     assert browser.text('#gaps') == ''
 
 
-@pytest.mark.parametrize(
-    'fields',
-    [{'v': 'ab' * 35000}, {'k' * 70000: 1}, {f'v{i}': 'x' * 700 for i in range(100)}],
-    ids=['value', 'name', 'many'],
-)
-def test_a_large_payload_leaves_the_page_short_on_a_phone(fields):
+def test_a_large_payload_leaves_the_page_short_on_a_phone():
+    payloads = {
+        'name': {'k' * 70000: 1},
+        'many': {f'v{i}': 'x' * 700 for i in range(100)},
+        'value': {'v': 'ab' * 35000},
+    }
     broker = start()
-    broker.subscribe('billing', 'a?.v=1')
-    Client(broker).publish([('a', json.dumps(fields))], retain=True)
+    broker.subscribe('billing', *[f'{topic}?.v=1' for topic in payloads])
+    Client(broker).publish([(topic, json.dumps(fields)) for topic, fields in payloads.items()], retain=True)
     browser.look(390, 800)
-    open_page(broker.address + '#topic=a&filter=.v%3D1&client=billing')
-    says('#facts', 'retained')
-    says('#client-verdict', 'held back')
-    assert browser.run('return document.documentElement.scrollHeight') < 4 * 800
-    if 'v' in fields:
-        says('#payload', ' … (70,000 characters)')
+    open_page(broker.address + '#topic=name&filter=.v%3D1&client=billing')
+    for topic in payloads:
+        browser.run('location.hash = arguments[0]', f'topic={topic}&filter=.v%3D1&client=billing')
+        browser.wait(f'chosen != example && chosen.topic == "{topic}" && judgedMessages.get("client-card") == chosen')
+        says('#shown-topic', topic)
+        says('#client-verdict', 'held back')
+        assert browser.run('return document.documentElement.scrollHeight') < 4 * 800, topic
+    says('#payload', ' … (70,000 characters)')
