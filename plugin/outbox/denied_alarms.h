@@ -33,8 +33,8 @@ enum give_up_reason {
  * report can raise it again. The caller frees the alarm or its copy. */
 void denied_alarms_give_up(const struct schedule *schedule, uint64_t key, enum give_up_reason reason);
 
-/* Forget the denied alarm of a key, or its retry if that is still unsent. Call this when the key has a newer alarm,
- * which the old one must not follow. */
+/* Forget the denied alarm of a key, or its retry if that is still unsent. Call this when the key has a newer alarm.
+ * Otherwise the old alarm could arrive after the new one. */
 void denied_alarms_replace(const struct schedule *schedule, uint64_t key);
 
 /* Keep a share group's denied alarm from the state file. Its tries begin anew. false: out of memory. */

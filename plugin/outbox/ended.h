@@ -26,8 +26,8 @@ static inline bool ended_is_marked(const struct pending *pending) {
     return pending->mark_epoch == pending->schedule->mark_epoch;
 }
 
-/* Whether ENDED_PROPERTY must be added to a copy. `own` are the properties of its message. Not if they have it already,
- * or are so many that filters could not read the message with it. */
+/* Whether ENDED_PROPERTY must be added to a copy. `own` are the properties of its message. It is not added if the
+ * message has it already, or if one more property would exceed the number that filters can read. */
 bool ended_needs_property(const struct pending *pending, const mosquitto_property *own);
 
 /* Apply what a message shows to the earlier alarms of its key: mark or unmark the pending ones, and stop repeating
