@@ -14,7 +14,7 @@ fi
 test_the_tests_build_and_pass() {
     unset MALLOC_PERTURB_ # meson sets it, and it slows the compiler
     PKG_CONFIG_PATH=$home/lib/pkgconfig meson setup build "$root" --buildtype plain
-    meson test -C build --print-errorlogs plugin-message broker-harness install-examples examples
+    run_meson_tests plugin-message broker-harness install-examples examples
 }
 
 test_a_missing_mosquitto_is_explained() {

@@ -71,7 +71,8 @@ endian = 'little'
 INI
     meson setup build "$root" --cross-file machine.ini --werror -Dplugin=false -Dexamples=false -Dbench=false
     # Their short forms are long enough under qemu.
-    env -u TEST_LONG meson test -C build --print-errorlogs --timeout-multiplier 10 "${names[@]}"
+    unset TEST_LONG
+    run_meson_tests "${names[@]}"
 }
 
 run_cases "$@"

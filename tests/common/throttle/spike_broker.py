@@ -2,7 +2,7 @@
 """spike: on a broker. A dropped message counts as never published, so a subscriber must get the same as its twin without spike:, from
 whose topics the model has removed the spikes. Both go away and subscribe again; the broker gets SIGHUP and restarts.
 
-    TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v broker-spike_random
+    TEST_SEED=<number> TEST_LONG=1 scripts/test broker-spike_random
 """
 
 import json

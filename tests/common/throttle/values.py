@@ -5,7 +5,7 @@ values.py FILTER        compares mosquitto_filter grep
 values.py --list N      prints N payloads for the test of the broker; after each, what get:.a and get:.a,.b[0],.c deliver,
                         in hexadecimal (-: nothing arrives)
 
-TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-values
+TEST_SEED=<number> TEST_LONG=1 scripts/test throttle-values
 """
 
 import json
