@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * state_lock: keeps a second broker away from a state file. The lock is on <path>.lock, because the state file itself is
- * replaced now and then. A crash leaves that file behind, but the lock ends with the process.
+ * state_lock: keeps a second broker away from a state file, where each would overwrite the other's filters.
+ *
+ * The lock is on <path>.lock, because the state file itself is replaced now and then. Symbolic links in the path are
+ * resolved first. A crash leaves the lock's file behind, but that blocks nobody: the lock ends with the process.
  *
  * The second broker does not start, but it still overwrites mosquitto.db as it exits.
  */
@@ -17,8 +19,8 @@ struct state_lock {
     char path[PATH_MAX];
 };
 
-/* Lock the state file at `path`, which need not exist. Returns 0, EAGAIN if another process has the lock, or another
- * value of errno. */
+/* Lock the state file at `path`, which need not exist. This never waits. Returns 0, EAGAIN if another process has the
+ * lock, EINVAL if `path` is not a regular file, or another value of errno. */
 int state_lock_take(struct state_lock *lock, const char *path) __attribute__((warn_unused_result));
 
 /* Release the lock and remove its file. A zeroed lock is allowed. */
