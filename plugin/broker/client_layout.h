@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * client_layout: where the members of struct mosquitto lie that are read for each copy of a message (docs/internals/broker.md,
- * F106). The offsets are hints for the processor's cache. Nothing is read or written through them, so a wrong one only
+ * client_layout: lets READ prefetch a client that the broker will come to soon (plugin/deliver/prefetch.h).
+ *
+ * For each copy of a message, three members of the client's struct mosquitto are read (docs/internals/broker.md, F106).
+ * With thousands of subscribers, each read waits for memory. The struct is private, so their offsets are written down
+ * here. They are only hints for the processor's cache. Nothing is read or written through them, so a wrong one only
  * costs time. The test broker-client_layout checks that they cover the right cache lines.
  */
 #ifndef PLUGIN_CLIENT_LAYOUT_H

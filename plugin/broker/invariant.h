@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * invariant: assertions (filter/base/invariant.h) about what the broker is doing.
+ * invariant: asserts that code does not run while the broker delivers a message.
+ *
+ * The broker walks its subscriptions then. Removing one could free the place where it is, and with `log_dest topic` a
+ * log line starts another delivery (docs/internals/broker.md, F15). Such a mistake seldom crashes a test. So callbacks
+ * mark themselves with DELIVERY_BEGINS and DELIVERY_ENDS, and the dangerous code with NOT_DURING_DELIVERY. Like
+ * INVARIANT (filter/base/invariant.h), all three do nothing unless the build has assertions, as with scripts/test
+ * --sanitizers.
  */
 #ifndef PLUGIN_INVARIANT_H
 #define PLUGIN_INVARIANT_H
@@ -9,8 +15,8 @@
 
 #ifdef WITH_ASSERTIONS
 
-/* The number of running callbacks that the broker may have called in the middle of a delivery. The symbol is weak, so
- * that all files share one counter. */
+/* How many marked calls are running: READ, the check of a kicked client's subscription, and get: in MESSAGE_OUT. They
+ * can nest. The symbol is weak, so that all files share one counter. */
 __attribute__((weak)) unsigned invariant_deliveries;
 
 #define DELIVERY_BEGINS() ((void)invariant_deliveries++)
@@ -23,8 +29,7 @@ __attribute__((weak)) unsigned invariant_deliveries;
 
 #endif
 
-/* Marks code that removes subscriptions or logs. Neither is safe during a delivery, while the broker walks its
- * subscriptions (docs/internals/broker.md, F15). */
+/* Put this first in a function that removes subscriptions or logs. */
 #define NOT_DURING_DELIVERY() INVARIANT(invariant_deliveries == 0)
 
 #endif

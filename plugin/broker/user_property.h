@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * user_property: User Properties that only this broker gives to messages. The plugin adds them in MESSAGE_IN. Clients that send
- * one themselves are refused in ACL_CHECK(WRITE), and the broker's own bridges in MESSAGE_IN.
+ * user_property: finds and adds User Properties by name.
+ *
+ * Some User Properties may come only from this broker, such as the name of a message's publisher (provenance.h) and the
+ * mark of a cluster (cluster.h). Filters and rules trust them, so a client must not be able to forge one. The plugin
+ * adds them in MESSAGE_IN, and looks for forged ones in ACL_CHECK(WRITE). The broker's own bridges have no WRITE, so
+ * their messages are checked in MESSAGE_IN.
  */
 #ifndef PLUGIN_USER_PROPERTY_H
 #define PLUGIN_USER_PROPERTY_H
@@ -20,11 +24,12 @@ struct user_property {
  * memory counts as a match, so that a forged one never gets through. */
 const mosquitto_property *user_property_find(const mosquitto_property *list, const char *const *names, size_t n);
 
-/* Write the name of each User Property of `list`, a mosquitto_property. Without memory, names are left out. */
+/* Call `write` with the name of each User Property of `list`, a mosquitto_property. Empty names are left out, and so
+ * are those that cannot be read for lack of memory. */
 void user_property_write_names(const void *list, sf_write_fn *write, void *user);
 
-/* For MESSAGE_IN: add `n` User Properties to the message. MOSQ_ERR_SUCCESS, or MOSQ_ERR_NOMEM, which the callback must return:
- * the broker drops the message then. */
+/* Add `n` User Properties to a message. Call this in MESSAGE_IN. MOSQ_ERR_SUCCESS, or MOSQ_ERR_NOMEM, which the
+ * callback must return: the broker drops the message then. */
 int user_property_add(struct mosquitto_evt_message *message, const struct user_property *added, size_t n)
     __attribute__((warn_unused_result));
 
