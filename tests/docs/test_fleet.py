@@ -2,53 +2,18 @@
 """The examples and claims of docs/how-to/fleet.md, on the broker of Production with the page's ACL."""
 
 import json
+import shlex
 
 import manual
 import mqtt
 import pytest
-from production import Site, arrived
+from fleet import CAMPAIGN, CANCEL, CONTROL, FILTER, PUBLISH, SYNC, ZONE, Fleet, names
+from production import arrived
 
-CAMPAIGN = manual.example('fleet-campaign')
-PUBLISH, CANCEL = manual.example('fleet-publish'), manual.example('fleet-cancel')
-SYNC, FILTER = manual.example('fleet-subscriptions').splitlines()
 UP_TO_THE_AUDIENCE = FILTER[: FILTER.index('.models')]
 ROWS = [manual.code_spans(row) for row in manual.example('fleet-audiences').splitlines()[2:]]
+ALL_CONDITIONS = UP_TO_THE_AUDIENCE + ' AND '.join(condition for _, condition in ROWS)
 RETAIN_HANDLING_1 = 0x10
-CONTROL = '$CONTROL/subscription-filter/v1'
-
-
-class Fleet(Site):
-    def __init__(self, setting=''):
-        super().__init__(setting)
-        self.add_rights(manual.example('fleet-acl') + f'user monitor\ntopic readwrite {CONTROL}/#\n')
-        for user in 'backend', 'acme':
-            self.run(manual.example('access-login').replace('admin', user))
-        self.reload()
-        (self.folder / 'campaign.json').write_text(CAMPAIGN)
-
-    def publish(self, topic, payload, properties=(), retain=True):
-        backend = self.connect('backend', expiry_s=0)
-        backend.ping(mqtt.publication(topic, payload.encode(), properties, retain, qos=1))
-        backend.disconnect(0)
-
-    def device(self, subscription=FILTER, options=0, name='d1'):
-        device = self.connect('acme', name)
-        device.subscribe(subscription, options)
-        return device
-
-    def wake(self, subscription=FILTER, options=0):
-        """Take the page's steps. Returns the messages that came before the device's own."""
-        device = self.device(SYNC)
-        device.subscribe(subscription, options)
-        device.ping(mqtt.publication(SYNC, b'.'))
-        *messages, last = arrived(device)
-        assert last.topic == SYNC
-        device.disconnect()
-        return names(messages)
-
-
-def names(messages):
-    return [message.topic.split('/')[-1] + ('' if message.payload else ' deleted') for message in messages]
 
 
 @pytest.fixture
@@ -109,7 +74,6 @@ def test_a_slow_device_gets_2000_campaigns_before_its_own_message(fleet):
 def test_the_audiences(fleet):
     others = [  # for each row: further messages that fit, and messages that do not
         ([], ['"models":["m2"]', '']),
-        ([''], ['"models":["m2"]']),
         ([], ['"min":21000,"max":29999', '"min":"2.9.0","max":29999']),
         ([], ['"box":[{"s":52,"n":53,"w":0,"e":1},{"s":0,"n":1,"w":4,"e":6}]']),
         (['"salt":17,"pct":55'], ['"salt":17,"pct":54']),
@@ -123,24 +87,38 @@ def test_the_audiences(fleet):
         device.disconnect()
 
 
-def test_a_dry_run_for_a_sleeping_device():
+def test_all_conditions_together_take_the_campaign_but_none_with_a_misspelt_field(fleet):
+    device = fleet.device(ALL_CONDITIONS)
+    fleet.run(PUBLISH)
+    for field in 'models', 'min', 'max', 'box', 'salt', 'pct':
+        fleet.publish(f'down/acme/fw/{field}', CAMPAIGN.replace(field, field.title()))
+    assert names(arrived(device)) == ['17']
+
+
+def test_a_dry_run_for_a_sleeping_device_needs_its_session():
     fleet = Fleet('plugin_opt_control true')
-    fleet.wake()
+    device = fleet.connect('acme', 'd1', clean_start=True)
+    for subscription in SYNC, ALL_CONDITIONS:
+        device.subscribe(subscription)
+    device.disconnect()
+    fleet.run(f'mosquitto_sub -V 311 -u acme -P PASSWORD -i d3 -t {shlex.quote(FILTER)} -E')
     command = json.loads(manual.example('fleet-dry-run'))
     mistake = command | {'payload': command['payload'].replace('20000', '"2.0.0"')}
+    commands = [command, mistake, command | {'clientid': 'd3'}]
     operator = fleet.subscriber('monitor', CONTROL + '/response')
-    operator.ping(mqtt.publication(CONTROL, json.dumps({'commands': [command, mistake]}).encode()))
+    operator.ping(mqtt.publication(CONTROL, json.dumps({'commands': commands}).encode()))
     [answer] = arrived(operator)
-    right, wrong = (response['data']['result'] for response in json.loads(answer.payload)['responses'])
-    assert (right, wrong) == ('delivered', 'unknown')
+    right, wrong, without_session = json.loads(answer.payload)['responses']
+    assert (right['data']['result'], wrong['data']['result']) == ('delivered', 'unknown')
+    assert 'error' in without_session
 
 
 def test_an_audience_in_user_properties(fleet):
-    north = manual.example('fleet-properties').strip()
-    devices = fleet.device(north), fleet.device(north.replace('north', 'south'), name='d2')
-    for payload in '21', '':
-        fleet.publish('down/acme/price/1', payload, [('zone', 'north')])
-    assert [names(arrived(device)) for device in devices] == [['1', '1 deleted'], []]
+    devices = [fleet.device(ZONE.replace('north', zone), name=zone) for zone in ('north', 'south', 'west')]
+    fleet.publish('down/acme/price/1', '21', [('zone', 'north'), ('zone', 'south')])
+    fleet.run(manual.example('fleet-cancel-zones'))
+    fleet.publish('down/acme/price/1', '21', [('zone', 'north')])
+    assert [names(arrived(device)) for device in devices] == [['1', '1 deleted', '1'], ['1', '1 deleted'], []]
 
 
 def test_a_queue_has_what_the_old_filter_wanted(fleet):

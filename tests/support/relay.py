@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The network between clients and a broker, which can fail in the middle of a packet.
 
-    relay = Relay(broker.address)  # clients connect to relay.port
-    relay.cut_after(100)
-    publish_more_than_100_bytes()
-    relay.await_cut()
+relay = Relay(broker.address)  # clients connect to relay.port
+relay.cut_after(100)
+publish_more_than_100_bytes()
+relay.await_cut()
 """
 
 import contextlib
