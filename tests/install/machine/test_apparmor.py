@@ -94,6 +94,28 @@ def check_acl_trial(machine):
     machine.wait_for('sudo journalctl -u check | grep running$')
 
 
+def check_sqlite_and_dynamic_security(machine):
+    """Each creates its files, changes them, and reads them after a restart."""
+    ours, sqlite, security = (
+        machine.run(f'find /usr/lib -name mosquitto_{name}.so')
+        for name in ('subscription_filter', 'persist_sqlite', 'dynamic_security')
+    )
+    file = '/var/lib/mosquitto/dynamic-security.json'
+    machine.run(f'sudo systemctl stop mosquitto; sudo rm {BROKER_CONF} /var/lib/mosquitto/subscription-filter.jsonl')
+    machine.append(
+        BROKER_CONF,
+        f'global_plugin {ours}\nglobal_plugin {sqlite}\nglobal_plugin {security}\nplugin_opt_config_file {file}\n'
+        'persistence_location /var/lib/mosquitto/\nlistener 1883 127.0.0.1',
+    )
+    machine.run(RESTART)
+    password = machine.run(f"sudo sed -n 's/^admin //p' {file}.pw")
+    login = f"-u admin -P '{password}'"
+    machine.run(f"mosquitto_ctrl {login} dynsec createRole kept; {SUBSCRIBE} {login} -c -i kept -t 'home?.t>25' -E")
+    machine.run(RESTART)
+    assert 'kept' in machine.run(f'mosquitto_ctrl {login} dynsec listRoles')
+    assert 'kept' in machine.run('sudo cat /var/lib/mosquitto/subscription-filter.jsonl')
+
+
 def test_filters_are_refused_until_the_profile_has_the_rules_of_the_manual(machine):
     enforce_profile(machine)
     install(machine)
@@ -111,4 +133,5 @@ def test_filters_are_refused_until_the_profile_has_the_rules_of_the_manual(machi
     assert figure(machine, 'problems') == '0'
     check_production(machine)
     check_acl_trial(machine)
+    check_sqlite_and_dynamic_security(machine)
     assert denials(machine) == ''
