@@ -23,6 +23,7 @@ from stage import ROOT, new_port
 EXAMPLE = ROOT / 'examples/dashboard'
 MODULES = ROOT / '.deps/mqttjs/node_modules'
 TOPIC = 'plant/+/state'
+ALL_RIGHTS = 'user dashboard\ntopic read #\nuser device\ntopic write #\n'
 
 skip_without('node', 'patch')
 if not MODULES.exists():
@@ -51,9 +52,9 @@ class Plant(Site):
         assert text.count(old) == 1, old
         (self.page / name).write_text(text.replace(old, new))
 
-    def publish(self, states, retain=True):
+    def publish(self, states, retain=True, properties=()):
         """`states` has the payloads by topic."""
-        packets = [mqtt.publication(topic, encode(payload), retain=retain) for topic, payload in states.items()]
+        packets = [mqtt.publication(topic, encode(payload), properties, retain) for topic, payload in states.items()]
         self.connect('device', expiry_s=0).ping(b''.join(packets))
 
     def follow_rows(self):
@@ -104,10 +105,12 @@ def encode(payload):
 class Tabs:
     """The process of tabs.js, which runs the plant's copy of dashboard.js."""
 
-    def __init__(self, plant):
+    def __init__(self, plant, port=None, origin=None):
+        """`port` is that of a relay, and `origin` the address of another copy of the page."""
         self.numbers = itertools.count()
+        place = str(port or plant.port), origin or plant.origin
         self.process = subprocess.Popen(
-            ['node', Path(__file__).with_name('tabs.js'), plant.page / 'dashboard.js', str(plant.port), plant.origin],
+            ['node', Path(__file__).with_name('tabs.js'), plant.page / 'dashboard.js', *place],
             env=os.environ | {'NODE_PATH': str(MODULES)},
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,

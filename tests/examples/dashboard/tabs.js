@@ -127,6 +127,7 @@ class Tab {
         return {
             status: this.dashboard.status(),
             tables: Object.fromEntries(tables),
+            offline: [...new Set(tables.flatMap(([, rows]) => Object.keys(rows)))].filter(this.dashboard.isOffline),
             hints: this.dashboard.hints(),
             messages: this.packets.publish,
             subscribes: this.packets.subscribe,
