@@ -37,7 +37,7 @@ struct in_force {
 struct in_force reload_count(const struct reload *reload);
 
 /* Log these numbers and their file, or that there is no file. The line says that filters are on only if they are
- * enabled and the plugin `accepts_filters`. */
+ * enabled and the plugin `accepts_filters`. If the settings leave some messages out, a line before it says which. */
 void reload_log_in_force(const struct reload *reload, bool accepts_filters);
 
 /* Warn if filters are switched off, and of each line in mosquitto.conf that the file overrides. */
