@@ -136,6 +136,22 @@ def kick_of_one(start: Start, n: int) -> float:
     return broker.cpu_us() - before
 
 
+def unsubscribe_of_one(start: Start, n: int) -> float:
+    """One client leaves many share groups with filters."""
+    broker = start(settings=['persistence true'])
+    texts = [f'$share/g/t/{i}?.a={i}' for i in range(n)]
+    client = broker.connect('c', texts, persistent=True)
+    before = broker.cpu_us()
+    request = b'\0\1\0' + b''.join(map(rig.text, texts))
+    assert not any(client.request(rig.UNSUBSCRIBE, request, rig.UNSUBACK)[3:]), 'no such subscription'
+    return broker.cpu_us() - before
+
+
+def groups_of_one(start: Start, n: int) -> float:
+    """One client joins many share groups of one topic filter, without filters."""
+    return start([[f'$share/g{i}/t' for i in range(n)]]).cpu_us()
+
+
 def group_alarms(start: Start, n: int) -> float:
     """A large share group gets one alarm for each member."""
     broker = start([['$share/g/t/%2B?silent:1s']] * n)
@@ -187,6 +203,8 @@ CASES = {
         Case(role_change, 150),
         # The broker's searches stay quadratic (docs/internals/broker.md, F97).
         Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),
+        Case(unsubscribe_of_one, 200, (*CALLBACKS, 'on_unsubscribe', *BROKER_SEARCHES)),
+        Case(groups_of_one, 400, ['unfiltered_add']),
         Case(group_alarms, 50, ['turns_enlist', 'turns_receiver', 'pending_publish_qos']),
         Case(absent_group, 50, ['turns_enlist', 'turns_receiver', 'turns_is_anybody_online']),
         Case(nested_fields, 4),
@@ -221,7 +239,7 @@ def main() -> int:
         is_too_much = large > case.most_growth * small
         has_failed |= is_too_much
         print(
-            f"{name:16} {small:12,.0f} {large:12,.0f} instructions, {large / small:4.1f} times{'  too many' * is_too_much}",
+            f"{name:18} {small:12,.0f} {large:12,.0f} instructions, {large / small:4.1f} times{'  too many' * is_too_much}",
             flush=True,
         )
     return int(has_failed)
