@@ -15,6 +15,7 @@
  *     end-offline                              end all sessions that have no connection
  *     kick-offline <will>                      kick them instead, and then log their user names
  *     log-deletes                              log each subscription that persistence plugins are told to delete
+ *     heap                                     answer on "heap" with the bytes that glibc has allocated. 0: not known
  *     freeze                                   stop the process here. After SIGCONT it reads all sockets before it looks
  *                                              for timeouts
  *
@@ -22,6 +23,7 @@
  */
 #include "tests/broker/plugins/test_plugin.h"
 
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -134,6 +136,17 @@ static int log_delete(int event, void *event_data, void *user) {
     return MOSQ_ERR_SUCCESS;
 }
 
+static void tell_heap(const char *client) {
+    size_t bytes = 0;
+#if defined __GLIBC__ && __GLIBC_MINOR__ >= 33
+    const struct mallinfo2 heap = mallinfo2();
+    bytes = heap.uordblks + heap.hblkhd;
+#endif
+    char text[32];
+    const int length = snprintf(text, sizeof text, "%zu", bytes);
+    (void)mosquitto_broker_publish_copy(client, "heap", length, text, 0, false, NULL);
+}
+
 static int on_control(int event, void *event_data, void *user) {
     (void)event, (void)user;
     const struct mosquitto_evt_control *control = event_data;
@@ -162,6 +175,8 @@ static int on_control(int event, void *event_data, void *user) {
     } else if (strcmp(text, "log-deletes") == 0) {
         return mosquitto_callback_register(own_id, MOSQ_EVT_PERSIST_SUBSCRIPTION_DELETE, log_delete,
                                            NULL, NULL);
+    } else if (strcmp(text, "heap") == 0) {
+        tell_heap(mosquitto_client_id(control->client));
     } else if (strcmp(text, "freeze") == 0) {
         (void)raise(SIGSTOP);
     } else if (sscanf(text, "remove %63s %255s", client, filter) == 2) {

@@ -408,7 +408,7 @@ static void test_log_lines_while_a_client_comes_back(void) {
 /* ---- memory ------------------------------------------------------------------------------------------------------ */
 
 /* One short session: CONNECT, SUBSCRIBE and DISCONNECT in one piece. */
-static void short_session(struct broker *broker, unsigned number, bool keep_it) {
+static void short_session(struct broker *broker, unsigned number, uint32_t expiry_s) {
     char id[16];
     int id_bytes = snprintf(id, sizeof id, "s%08u", number);
     char filter[64];
@@ -417,16 +417,26 @@ static void short_session(struct broker *broker, unsigned number, bool keep_it) 
 
     unsigned char bytes[256];
     size_t n = 0;
-    const unsigned char hello[] = {0x10, (unsigned char)(18 + id_bytes),
-                                   0,    4,
-                                   'M',  'Q',
-                                   'T',  'T',
-                                   5,    2,
-                                   0,    0,
-                                   5,    0x11,
-                                   0,    0,
-                                   0,    keep_it ? 1 : 0,
-                                   0,    (unsigned char)id_bytes};
+    const unsigned char hello[] = {0x10,
+                                   (unsigned char)(18 + id_bytes),
+                                   0,
+                                   4,
+                                   'M',
+                                   'Q',
+                                   'T',
+                                   'T',
+                                   5,
+                                   2,
+                                   0,
+                                   0,
+                                   5,
+                                   0x11,
+                                   (unsigned char)(expiry_s >> 24),
+                                   (unsigned char)(expiry_s >> 16),
+                                   (unsigned char)(expiry_s >> 8),
+                                   (unsigned char)expiry_s,
+                                   0,
+                                   (unsigned char)id_bytes};
     memcpy(bytes, hello, sizeof hello);
     n += sizeof hello;
     memcpy(bytes + n, id, (size_t)id_bytes);
@@ -448,27 +458,27 @@ static void short_session(struct broker *broker, unsigned number, bool keep_it) 
             got);
 }
 
-/* One in each millisecond of the broker's clock, so that the kept ones expire meanwhile. */
-static void short_sessions(struct broker *broker, unsigned first, unsigned end) {
+/* One in each millisecond of the broker's clock. Every second one is kept, and expires a second later without an
+ * event. Then the plugin gets the time to find these, and the broker saves, so that nothing of them is needed. */
+static void come_and_go(struct broker *broker, struct client *writer, unsigned first,
+                        unsigned end) {
     for (unsigned i = first; i < end; i++) {
-        short_session(broker, i, i % 2 == 0);
+        short_session(broker, i, i % 2);
         broker_pass_time(broker, 1);
     }
+    advance_clocks(writer, test_long() ? 600 : 20);
+    save(broker, writer);
+    advance_clocks(writer, 20);
 }
 
-/* Resident memory of the broker. */
-static long resident_kib(struct broker *broker) {
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%ld/status", broker_pid(broker));
-    FILE *file = fopen(path, "re");
-    REQUIRE(file != NULL, "%s", path);
-    char line[256];
-    long kib = 0;
-    while (fgets(line, sizeof line, file) != NULL && sscanf(line, "VmRSS: %ld", &kib) != 1) {
-    }
-    fclose(file);
-    REQUIRE(kib > 0, "%s", path);
-    return kib;
+static long take_number(struct client *client) {
+    REQUIRE(client_await(client, 1), "no answer");
+    return strtol(arrived(client, client), NULL, 10);
+}
+
+static long heap_bytes(struct client *client) {
+    command(client, "heap");
+    return take_number(client);
 }
 
 /* Two clients have the same filter with no-local, as the bridges of two edges have at their hub. The session of one expires, and
@@ -505,30 +515,35 @@ static void test_a_burst_after_a_no_local_session_has_expired(void) {
     CHECK(count_arrived(dashboard, client_open(broker, "writer")) == N, "too many");
 }
 
-/* Every second one of the sessions is kept and expires a second later, without an event; each has a filter of its
- * own and a line in the state file. What stays is what the broker and the allocator keep. */
+/* Each session has a filter of its own and a line in the state file. The lasting sessions are older than the others,
+ * and more than the plugin checks in one second. */
 static void test_memory_does_not_grow_with_ended_sessions(void) {
-    const unsigned n = test_long() ? 700000 : 2000;
-    /* Expired sessions are found a part at a time, so memory levels off only after some minutes. */
-    const unsigned warm_up = test_long() ? 500000 : 500;
-    struct broker *broker = broker_start(PLUGIN PERSISTENT "connection_messages false\n");
+    enum { N_LASTING = 300, MOST_BYTES_EACH = 32 };
+    /* The tables of the broker and the plugin grow until the number of expired sessions has levelled off. */
+    const unsigned n_warm_up = test_long() ? 500000 : 1000;
+    const unsigned n = test_long() ? 200000 : 1000;
+    struct broker *broker =
+        broker_start(PLUGIN PERSISTENT OTHER("command") "connection_messages false\n");
     struct client *writer = client_open(broker, "writer");
-    short_sessions(broker, 0, warm_up);
-    long before_kib = resident_kib(broker);
-    short_sessions(broker, warm_up, n);
-    long after_kib = resident_kib(broker);
-    test_note("%u sessions: %ld KiB, then %ld KiB", n, before_kib, after_kib);
-    /* A session, its subscription and its filter take more than 1 KiB. Sanitizers keep what was freed. */
-    if (TEST_BROKER_PRELOAD[0] == '\0') {
-        CHECK(after_kib - before_kib < 16384, "%ld KiB more", after_kib - before_kib);
+    for (unsigned i = 0; i < N_LASTING; i++) {
+        short_session(broker, i, UINT32_MAX);
     }
-    char last[16];
-    snprintf(last, sizeof last, "s%08u", (n - 1) / 2 * 2);
-    char text[64];
-    snprintf(text, sizeof text, "Expiring client %s due to timeout", last);
-    advance_clocks(writer, 2);
-    CHECK(broker_await_log(broker, text), "the last one does not expire");
-    client_ping(writer);
+    const unsigned first = N_LASTING + n_warm_up;
+    come_and_go(broker, writer, N_LASTING, first);
+    const long before = heap_bytes(writer);
+    come_and_go(broker, writer, first, first + n);
+    const long grown = heap_bytes(writer) - before;
+    test_note("%ld bytes, and %ld more after %u sessions", before, grown, n);
+    subscribe(writer, "$SYS/broker/subscription-filter/subscriptions/count", 0);
+    const long n_left = take_number(writer);
+    CHECK(n_left == N_LASTING, "%ld subscriptions", n_left);
+    if (TEST_BROKER_PRELOAD[0] != '\0') {
+        return; /* the sanitizer has its own heap, and reports leaks at the end */
+    }
+    if (before == 0) {
+        test_skip("measuring the heap needs glibc 2.33");
+    }
+    CHECK(grown < (long)n * MOST_BYTES_EACH, "%ld bytes more", grown);
 }
 
 int main(int argc, char **argv) {
