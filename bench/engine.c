@@ -46,7 +46,7 @@ enum {
     VALUE_BYTES = 32,
 };
 
-/* A line of the result. `reach_ns` is the goal in bench/README.md; 0: there is none. */
+/* A line of the result. The table prints `reach_ns` as its goal, which is not a limit; 0: there is none. */
 struct row {
     const char *name;
     const char *expression;

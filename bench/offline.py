@@ -4,7 +4,6 @@
 
 crowd     the longest pause in ms of CPU time, while one worker comes and goes beside 5,000 offline members. The limit is 50
 groups    the same for a worker in 1,000 groups, each with two offline members
-messages  the broker's instructions for a message. With --old, the limit is 1.01 times those of that version
 """
 
 import argparse
@@ -13,9 +12,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack
 
 from lib.probe import Probed
-from lib.rig import DISCONNECT, Client, CountedMosquitto, Mosquitto, message, packet, prepare, prepare_counting
+from lib.rig import DISCONNECT, Client, CountedMosquitto, Mosquitto, message, packet, prepare
 
-MAX_PAUSE_MS, MAX_RATIO = 50, 1.01
+MAX_PAUSE_MS = 50
 GROUP = '$share/w/orders?.amount>100'
 SETTINGS = {value: [f'plugin_opt_offline_members {value}'] for value in ('queue', 'skip')}
 JOB, OTHER = (message('orders', {'amount': amount}) for amount in (500, 5))
@@ -60,7 +59,7 @@ def check_pauses(arguments: argparse.Namespace, n_offline: int, n_groups: int) -
 
 
 def count(command: Sequence[str], plugin: str, settings: Sequence[str], n_online: int, n_offline: int) -> float:
-    """Instructions for each job."""
+    """For budget.py: the instructions for each job."""
     jobs = [JOB] * 960
     with ExitStack() as stack:
         broker = CountedMosquitto(stack, command, plugin, [[GROUP]] * n_online, settings=settings)
@@ -72,29 +71,11 @@ def count(command: Sequence[str], plugin: str, settings: Sequence[str], n_online
     return instructions
 
 
-def check_messages(arguments: argparse.Namespace) -> Iterator[bool]:
-    """The broker drops a job with QoS 0 for an offline member, which is cheaper than sending it. So `skip` is compared
-    with a group that has only the connected members."""
-    prepare_counting()
-    command = [arguments.mosquitto]
-    for n_online, n_offline in (3, 0), (1, 31):
-        for value, settings in SETTINGS.items():
-            new = count(command, arguments.plugin, settings, n_online, n_offline)
-            row = f'{new:7.0f} instructions with {value}, {n_offline} of {n_online + n_offline} offline'
-            if arguments.old:
-                ratio = new / count(command, arguments.old, [], n_online, n_offline if value == 'queue' else 0)
-                row += f': {ratio:.3f} times'
-                yield ratio <= MAX_RATIO
-            print(row, flush=True)
-
-
 def main() -> int:
-    paths = {'old': 'the plugin of version 1.12.0, built with the same options'}
-    arguments = prepare(__doc__, ['crowd', 'groups', 'messages'], paths=paths)
+    arguments = prepare(__doc__, ['crowd', 'groups'])
     checks = {
         'crowd': check_pauses(arguments, 50 if arguments.smoke else 5000, 1),
         'groups': check_pauses(arguments, 2, 10 if arguments.smoke else 1000),
-        'messages': check_messages(arguments),
     }
     results = [is_met for name in arguments.names for is_met in checks[name]]
     return int(not all(results) and not arguments.smoke)

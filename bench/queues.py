@@ -46,10 +46,9 @@ GROWING: dict[str, Callable[[int], Load]] = {
 
 
 def count(arguments: argparse.Namespace, load: Load, has_setting: bool, n_rounds: int) -> float:
-    plugin = arguments.plugin if has_setting else arguments.old or arguments.plugin
     messages = [message('orders', 'x', [('amount', str(amount))]) for amount in load.amounts] * n_rounds
     with ExitStack() as stack:
-        broker = CountedMosquitto(stack, [arguments.mosquitto], plugin, settings=[PER_NAME] * has_setting)
+        broker = CountedMosquitto(stack, [arguments.mosquitto], arguments.plugin, settings=[PER_NAME] * has_setting)
         for i, (user, text) in enumerate(load.members):
             client = Client(broker.port, f'w{i}', persistent=False, user=user)
             stack.callback(client.close)
@@ -77,7 +76,7 @@ def check_one(arguments: argparse.Namespace) -> Iterator[bool]:
 
 def count_for_budget(mosquitto: str, plugin: str) -> dict[str, float]:
     """The rows of `one`, in percent."""
-    arguments = argparse.Namespace(mosquitto=mosquitto, plugin=plugin, old=None)
+    arguments = argparse.Namespace(mosquitto=mosquitto, plugin=plugin)
     counted = {}
     for name, (load, _) in ONE_GROUP.items():
         without, with_setting = (count(arguments, load, has_setting, 250) for has_setting in (False, True))
@@ -102,8 +101,7 @@ def check_growth(arguments: argparse.Namespace) -> Iterator[bool]:
 
 def main() -> int:
     checks = {'one': check_one, 'two': check_two, 'growth': check_growth}
-    paths = {'old': 'the plugin for the runs without the setting, such as that of version 1.17.0'}
-    arguments = prepare(__doc__, list(checks), paths=paths)
+    arguments = prepare(__doc__, list(checks))
     prepare_counting()
     results = [is_met for name in arguments.names for is_met in checks[name](arguments)]
     return int(not all(results) and not arguments.smoke)
