@@ -289,8 +289,7 @@ static void test_mqtt_js(void) {
     check_examples("js", "node", 3);
     check_refusal("js", "node");
     check_it_goes_on("js", "node", USER("payload.toString()", "payload.length"));
-    static const char options[] = "protocolVersion: 5, clientId: 'alarms', clean: false, "
-                                  "properties: { sessionExpiryInterval: 4294967295 }";
+    const char *options = manual_example("client-js-session");
     CHECK(keeps_its_watchdog("js", "node", USER("protocolVersion: 5", options)), "for alarms");
     struct example *example =
         changed_example("js", DOOR,
