@@ -18,6 +18,7 @@ from process import STORES, Broker
 from proto_wire import f
 
 skip_without('protoc')
+pytest.importorskip('google.protobuf')
 
 NODE_MODULES = manual.ROOT / '.deps/sparkplug/node_modules'
 # Each reads a list of reports as JSON, and prints each of them in hexadecimal.

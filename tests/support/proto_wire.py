@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from cases import skip_without
 from mqtt import varint
 
 SCHEMA = '''
@@ -46,6 +47,7 @@ def nested(levels: int) -> bytes:
 
 @functools.cache
 def compiled(text: str, flags: str = '--include_imports') -> bytes:
+    skip_without('protoc')
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, 'x.proto').write_text(text)
         subprocess.run(['protoc', *flags.split(), '--descriptor_set_out=x.desc', 'x.proto'], cwd=folder, check=True)

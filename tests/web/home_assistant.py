@@ -10,13 +10,15 @@ import socket
 from collections import defaultdict
 from dataclasses import dataclass
 
-import jinja2
 import manual
 import mqtt
-import yaml
+import pytest
 from broker import ANONYMOUS, Broker
 from cases import to_close
-from paho.mqtt.client import topic_matches_sub
+
+jinja2 = pytest.importorskip('jinja2')
+yaml = pytest.importorskip('yaml')
+topic_matches_sub = pytest.importorskip('paho.mqtt.client').topic_matches_sub
 
 PASSWORD = 'its-password'
 STEP_S = 20  # a longer step of the clocks would exceed a bridge's Keep Alive
