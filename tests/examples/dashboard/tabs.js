@@ -127,7 +127,7 @@ class Tab {
         return {
             status: this.dashboard.status(),
             tables: Object.fromEntries(tables),
-            offline: [...new Set(tables.flatMap(([, rows]) => Object.keys(rows)))].filter(this.dashboard.isOffline),
+            offline: [...new Set(tables.flatMap(([, rows]) => Object.keys(rows)))].filter(this.dashboard.availability),
             hints: this.dashboard.hints(),
             messages: this.packets.publish,
             subscribes: this.packets.subscribe,
