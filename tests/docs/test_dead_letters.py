@@ -7,6 +7,7 @@ import json
 import os
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -15,6 +16,7 @@ import mqtt
 import pytest
 from cases import skip_without, to_close
 from production import FILTER, SWITCH_OFF, SYS, Site, arrived
+from relay import Relay
 from stage import ROOT, Log
 
 skip_without('jq')
@@ -80,7 +82,7 @@ class Shop(Site):
         lines.follow(tail.stdout)
         lines.await_line(mark.hex())
         arrived(self.connect('monitor', expiry_s=0))  # the broker has now read the acknowledgements
-        found = (bytes.fromhex(json.loads(line)['hex']) for line in lines.lines)
+        found = (bytes.fromhex(line.split('"')[-2]) for line in lines.lines)
         return [payload for payload in found if not payload.startswith(b'mark')]
 
     def alerts(self):
@@ -140,6 +142,61 @@ def test_no_order_is_lost_when_one_publisher_of_three_changes(shop):
     assert len(shop.run(PRINT).splitlines()) == len(shop.file.read_bytes().splitlines())
 
 
+def test_no_order_is_lost_when_the_connection_is_cut_and_the_broker_reloads():
+    shop, orders = Shop(), []
+    relay = Relay(shop.broker.address)
+    shop.run(SERVICE.strip() + ' -E')
+    service = shop.start_shell(f'while :; do ({SERVICE}) || :; done', f'-h 127.0.0.1 -p {relay.port}')  # Restart=always
+    to_close.extend([service.wait, lambda: os.killpg(service.pid, signal.SIGKILL)])
+    for to_broker, n_bytes in (False, 500), (True, 30):  # inside a message, and inside an acknowledgement
+        shop.kept()
+        relay.cut_after(n_bytes, to_broker)
+        orders += [CHANGES['renamed'] % (next(shop.numbers), 500) for _ in range(50)]
+        shop.publish(*orders[-50:])
+        relay.await_cut()
+        shop.reload()
+    assert list(dict.fromkeys(shop.kept())) == orders
+
+
+def test_a_crash_loses_only_what_was_queued_after_the_last_save(shop):
+    shop.publish(b'written')
+    shop.kept()
+    shop.stop_service()
+    shop.publish(b'saved')
+    shop.broker.pass_time(11_000)  # more than autosave_interval
+    arrived(shop.connect('monitor', expiry_s=0))
+    shop.publish(b'lost')
+    shop.broker.kill()
+    shop.start()
+    shop.publish(ORDER % (1, 500), b'after the crash')
+    shop.start_service()
+    assert shop.kept() == [b'written', b'saved', b'after the crash']
+
+
+def test_a_copy_of_the_subscriber_watches_a_user_property(shop):
+    """Both get the broken order, although per_name gives a message to only one member of a share name."""
+    shop.broker.configuration = shop.broker.configuration.replace(
+        '\n\n', f'\n{manual.example("operations-workers")}\n', 1
+    )
+    shop.kept()
+    shop.stop_service()
+    shop.restart()
+    first = shop.script, shop.file
+    shop.script = SERVICE.replace('.amount', 'amount').replace('-i unread', '-i copy').replace('/unread/', '/copy/')
+    shop.script, shop.file = shop.script.replace('unread.jsonl', 'copy.jsonl'), shop.folder / 'copy.jsonl'
+    shop.start_service()
+    for number, pair in enumerate([('amount', '20'), ('amount', '500'), ('total', '500'), ('amount', '500 EUR')]):
+        shop.publish(ORDER % (number, 500), properties=[pair])
+    shop.publish(b'broken')
+    assert shop.kept() == [ORDER % (2, 500), ORDER % (3, 500), b'broken']
+    select = SELECT.replace('unread.jsonl', 'copy.jsonl').replace('.total', 'total').replace('.amount', 'amount')
+    assert [line[:2] for line in shop.run(select).splitlines()] == [b'1:', b'2:']
+    shop.stop_service()
+    shop.script, shop.file = first
+    shop.start_service()
+    assert shop.kept() == [b'broken']
+
+
 def test_the_trial_raises_the_alert_and_renaming_the_file_clears_it(shop):
     assert not shop.alerts()
     shop.run(TRIAL)
@@ -180,6 +237,18 @@ def test_read_the_kept_messages(shop):
     assert rb' orders/new [{"class":"secret"},{"class":"a \"b\": c"}] ' + renamed + b'\n' in shop.run(PRINT)
     shop.run(SAVE_PAYLOAD)
     assert (shop.folder / 'payload').read_bytes() == binary
+
+
+def test_a_message_with_an_empty_property_keeps_its_payload_and_hides_no_other(shop):
+    orders = [CHANGES['renamed'] % (number, 500) for number in (1, 2)]
+    shop.publish(orders[0], properties=[('note', '')])
+    shop.publish(orders[1])
+    assert shop.kept() == orders
+    shop.run(manual.example('letters-mend'))
+    printed, selected, _ = (shop.run(each.replace('unread', 'mended')) for each in (PRINT, SELECT, SAVE_PAYLOAD))
+    assert printed.startswith(b'null') and orders[1] in printed
+    assert [line[:2] for line in selected.splitlines()] == [b'2:']
+    assert (shop.folder / 'payload').read_bytes() == orders[0]
 
 
 def test_a_mended_condition_selects_the_missed_orders(shop):

@@ -111,6 +111,8 @@ def test_a_dry_run_for_a_sleeping_device_needs_its_session():
     right, wrong, without_session = json.loads(answer.payload)['responses']
     assert (right['data']['result'], wrong['data']['result']) == ('delivered', 'unknown')
     assert 'error' in without_session
+    fleet.restart()
+    assert not fleet.connect('acme', 'd1').is_resumed
 
 
 def test_an_audience_in_user_properties(fleet):

@@ -14,7 +14,7 @@ from worker import LEAVE, STARTS, JavaScript, Site, Worker, in_both_languages, r
 SUCCEEDS, FAILS, HANGS = 500, 666, 777  # amounts. A job that hangs first publishes "over", behind any PUBACK
 
 
-def gated(language):
+def gated(language, time_limit_s=10 * PATIENCE_S):
     """It prints a job at its beginning, and goes on when there is a file with the job's number."""
     program = language.with_work(
         f"""
@@ -34,7 +34,7 @@ def gated(language):
             client.publish('over', '')
             threading.Event().wait()""",
     )
-    return language.with_time_limit(program, 10 * PATIENCE_S)
+    return language.with_time_limit(program, time_limit_s)
 
 
 class Shop(Site):
@@ -92,6 +92,27 @@ def test_a_job_outlasts_the_keepalive(language):
     assert not site.log.having('Received PUBACK from w1')
     site.end(1)
     site.log.await_line('Received PUBACK from w1')
+
+
+def test_jobs_wait_behind_a_long_job_while_another_worker_is_idle():
+    site = Shop()
+    busy = busy_worker(site, gated(JavaScript()))
+    idle = site.connect('w2')
+    idle.subscribe('$share/workers/orders?.amount>100', 1)
+    site.send(*range(2, 12))
+    idle.ping()
+    busy.stop(signal.SIGKILL)
+    waiting, taken = site.queue()[1:], [json.loads(job.payload)['id'] for job in idle.inbox]
+    assert waiting and sorted(waiting + taken) == list(range(2, 12))
+
+
+@in_both_languages
+def test_an_overdue_job_is_reported_and_keeps_running(language):
+    site = Shop()
+    worker = busy_worker(site, gated(language, time_limit_s=0.001))
+    site.log.await_line('Received PUBLISH from w1')
+    site.end(1)
+    worker.log.await_line('finished 1.')
 
 
 @pytest.mark.parametrize('ends_offline', [True, False])

@@ -255,12 +255,11 @@ def test_a_dead_worker_keeps_its_queue_until_it_is_removed(site, interrupt):
     site.await_only(jobs | later | site.order(30))
 
 
-def test_the_jobs_of_a_removed_worker_run_again(site):
-    site.add_stopped_worker(STARTS[2])
-    jobs = site.order(30)
+def test_a_log_of_bare_payloads_runs_again(site):
+    jobs = site.order(30)  # nobody gets them
+    (site.folder / 'left.log').write_text(''.join(jobs))
     Worker(site, STARTS[0])
-    site.run(END_SESSION.strip() + ' -C 30')
-    site.run(manual.example('workers-rerun'))
+    site.run(manual.example('workers-rerun-payloads'))
     site.await_only(jobs)
 
 

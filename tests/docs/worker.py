@@ -24,7 +24,8 @@ PYTHON_PROGRAM = (ROOT / 'examples/worker/worker.py').read_text()
 STARTS = manual.example('workers-start').splitlines()
 CHANGE = manual.example('workers-change')
 ROLL_BACK = manual.example('workers-roll-back')
-LEAVE, END_SESSION = manual.examples('workers-remove')
+LEAVE, SAVE_QUEUE = manual.examples('workers-remove')
+END_SESSION = f'{SAVE_QUEUE.strip()} {manual.code_spans(manual.example("workers-end-session"))[0]}'
 # With these lines, SIGUSR2 makes the worker print "idle" when the broker has all its PUBACKs, and no further job for it.
 TELLS_IDLE = """
 let quietRounds = 0;
@@ -46,6 +47,10 @@ if not MODULES.exists():
 def replaced(text, old, new):
     assert old in text
     return text.replace(old, new)
+
+
+def saved_jobs(file):
+    return [bytes.fromhex(line.split('\t')[2]).decode() for line in file.read_text().splitlines()]
 
 
 class JavaScript:
@@ -144,13 +149,18 @@ class Site(Process):
         self.stop(signal.SIGKILL)
         self.start()
 
+    def start_shell(self, command):
+        script = re.sub('^mosquitto_', r'exec \g<0>', command).replace('-p 11883', f'-h 127.0.0.1 -p {self.port}')
+        shell = subprocess.Popen(['sh', '-c', script], cwd=self.folder, env=os.environ | {'PATH': PATH})
+        to_close.extend([shell.wait, shell.kill])
+        return shell
+
     def run(self, command):
-        arguments = ['sh', '-c', f'exec {command.strip()} -h 127.0.0.1'.replace('11883', str(self.port))]
-        subprocess.run(arguments, cwd=self.folder, env=os.environ | {'PATH': PATH}, check=True, timeout=PATIENCE_S)
+        assert self.start_shell(command).wait(PATIENCE_S) == 0
 
     def collect_failures(self, until):
         self.run(f'{manual.example("workers-failures").strip()} {until}')
-        return (self.folder / 'failed.log').read_text().splitlines()
+        return saved_jobs(self.folder / 'failed.tsv')
 
     def publish(self, *payloads):
         self.shop.ping(b''.join(mqtt.publication('orders', payload.encode(), [], qos=1) for payload in payloads))
