@@ -103,6 +103,16 @@ NAMED = {
 }
 FLAGS = [(), ('--time-column', 'at'), ('--topic-column', 'id'), ('--payload-column', 't')]
 
+HEX = '{"t":30}'.encode().hex()
+RECORDS = {
+    'a record with payload and payloadHex': f'"payload":{{"t":30}},"payloadHex":"{HEX}"',
+    'a record with only payloadHex': f'"payloadHex":"{HEX}"',
+    'a record whose properties are null': '"properties":null,"payload":{"t":30}',
+    'a record whose properties are a list': '"properties":[],"payload":{"t":30}',
+    'a record whose User Properties are null': '"properties":{"user-properties":null},"payload":{"t":30}',
+    'a record without User Properties': '"properties":{},"payload":{"t":30}',
+}
+
 
 def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
     for (form, lines), text in product(
@@ -114,3 +124,6 @@ def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
         yield from Grep(text, lines).differences(old, new, form)
     for (form, lines), flags, text in product(NAMED.items(), FLAGS, ['.t>25', 'changed:.t', 'silent:10m']):
         yield from Grep(text, lines, flags).differences(old, new, ' '.join([form, *flags]))
+    for (form, members), text in product(RECORDS.items(), ['.t>25', 'get:.t', 'silent:10m']):
+        lines = [f'{{"tst":{time},"topic":"a",{members}}}' for time in (1767600000, 1767603600)]
+        yield from Grep(text, lines).differences(old, new, form)
