@@ -39,8 +39,7 @@ static struct sf_text take_level(const char **rest) {
 }
 
 static struct node *find_child(const struct topic_tree *tree, const struct node *parent, struct sf_text level) {
-    uint32_t id = sf_intern_find_in(&tree->levels, parent->id, level);
-    return id == SF_NO_ID ? NULL : sf_intern_at(&tree->levels, id)->owner;
+    return sf_intern_owner(&tree->levels, parent->id, level);
 }
 
 /* ---- adding and removing ---- */
