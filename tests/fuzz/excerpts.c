@@ -93,7 +93,7 @@ static struct sf_text draw_condition(struct trial *trial, json_t *value) {
 /* Without data: there is a fault. */
 static struct sf_text json_for(struct trial *trial, const struct sf_choice *chosen,
                                size_t capacity) {
-    struct json_writer out = {.text = malloc(capacity), .capacity = capacity, .choice = chosen};
+    struct json_writer out = {.text = malloc(2 * capacity), .capacity = capacity, .choice = chosen};
     struct sf_buffer json = {.arena = &trial->arena};
     require(trial, out.text != NULL, "out of memory");
     fault_init(&out.fault, trial->payload);
