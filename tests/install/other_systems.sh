@@ -54,6 +54,7 @@ test_the_demo_needs_no_root_for_packages_that_it_does_not_use() {
 }
 
 test_a_download_that_is_not_the_pinned_release_is_refused() {
+    command -v curl || skip 'not installed: curl'
     export ORIGIN=Ubuntu MOSQUITTO_URL=file://$PWD/other.tar.gz
     refused 'the download failed' "$work/scripts/broker" --source
     tar -C "$work" -czf other.tar.gz scripts
