@@ -75,6 +75,31 @@ def test_a_client_that_the_acl_denies_is_not_said_to_get_the_message():
     assert not re.search('deliver|would arrive', browser.text('[data-view=try].columns'), re.IGNORECASE)
 
 
+def test_a_client_whose_filter_was_refused_is_told_so():
+    broker = start()
+    wrong, right = 'orders/%2B?.amount<>0', 'orders/%2B?.amount>0'
+    broker.subscribe('beside', wrong, 'other')
+    broker.subscribe('alone', '$share/g/' + wrong)
+    broker.subscribe('replacing', 'orders/%2B?.amount<5', wrong)
+    broker.run('mosquitto_sub', '-i', 'gone', '-E', '-t', wrong)
+    broker.subscribe('mended', wrong, right)
+    broker.subscribe('elsewhere', 'returns?.amount<>0', 'other')
+    Client(broker).publish([('orders/new', LARGE)], retain=True)
+    open_page(broker.address + '#topic=orders/new')
+    for client, verdict, is_told in [
+        ('beside', '? its filter was refused', True),
+        ('alone', '– its filter was refused', True),
+        ('replacing', '– held back', True),
+        ('gone', '– its filter was refused', True),
+        ('mended', '? passes its filters', False),
+        ('elsewhere', '? unknown', False),
+    ]:
+        browser.type('#client', client)
+        says('#client-verdict', verdict)
+        card = browser.text('#client-card')
+        assert (wrong in card, 'access control' not in card) == (is_told, is_told), card
+
+
 def test_an_offline_client_gets_no_green_tick():
     broker = start()
     broker.subscribe('billing', 'orders?.amount>100')
@@ -106,15 +131,15 @@ def test_a_renamed_field_shows_until_it_is_repaired():
     send([LARGE, SMALL, RENAMED] * 12)
     says('#filters', 'up to 124')
     assert texts('#filters td:first-child a') == ['indexed', 'billing', 'audit']
-    assert texts('.unreadable .no') == ['33 % of the last 36']
+    assert texts('.unknown .no') == ['33 % of the last 36']
     for width in 390, 1280:
         browser.look(width, 800)
         assert browser.run('return document.documentElement.scrollWidth <= innerWidth')
-        browser.save_picture(f'{os.environ["TEST_PICTURES"]}/unreadable-{width}.png')
+        browser.save_picture(f'{os.environ["TEST_PICTURES"]}/unknown-{width}.png')
 
     send([LARGE] * 30)
     says('#filters', 'up to 154')
-    assert texts('.unreadable')[1] == '12'
+    assert texts('.unknown')[1] == '12'
 
 
 def test_a_dead_letter_subscriber_without_letters_is_no_fault():

@@ -8,7 +8,7 @@ import signal
 import pytest
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client
 from connection import Connection
-from page import await_counts, browser, check_accessibility, open_page, says, start, texts, try_filter
+from page import await_counts, browser, check_accessibility, click_row, open_page, says, start, texts, try_filter
 
 pytestmark = pytest.mark.usefixtures('console')
 
@@ -35,30 +35,61 @@ def test_one_renamed_sensor_among_18_stands_out():
     sensors = Client(broker)
     sensors.publish([(f'plant/dev{i}', '{"temp":30}') for i in range(18)])
     says('#messages .branch', '18 of 18 topics would pass')
-    assert 'unreadable' not in browser.text('[data-view=try].columns').lower()
+    assert 'unknown' not in browser.text('[data-view=try].columns').lower()
 
     sensors.publish([(f'plant/dev{i}', '{"t":20}' if i == 5 else '{"temp":20}') for i in range(18)] * 2)
-    says('#unreadable', '2 unreadable on plant/dev5')
-    says('#messages .branch', '1 unreadable 17 of 18 topics would pass')
+    says('#unknown', '2 unknown on plant/dev5. The last one: .temp>25 is unknown: .temp is missing')
+    assert 'unreadable' not in browser.text('[data-view=try].columns').lower()
+    says('#messages .branch', '1 unknown 17 of 18 topics would pass')
     assert texts(SIGNS) == ['–'] * 5 + ['?'] + ['–'] * 12
     check_accessibility()
 
     browser.click('#delivered-only')
-    browser.click('#n-unreadable')
+    browser.click('#n-unknown')
     assert texts('#messages .name') == ['plant/dev5']
     browser.click('#as-list')
     assert texts(SIGNS) == ['?', '?']
     browser.click('#messages button')
-    says('#verdict', '? held back as unreadable')
+    says('#verdict', '? unknown, so held back')
 
     try_filter('plant/+', 'sql:.temp IS NOT NULL')
-    says('#no-messages', 'No message is unreadable.')
-    browser.click('#unreadable-only')
+    says('#no-messages', 'The filter is unknown for no message.')
+    browser.click('#unknown-only')
     says('#messages', 'plant/dev17')
     assert '?' not in texts(SIGNS)
 
 
-def test_fields_in_separate_messages_and_deletions_are_not_unreadable():
+def test_the_text_on_clicking_a_value_can_be_followed():
+    broker = start()
+    Client(broker).publish([('hall', '{"lux":5}'), ('orders', '{"amount":500}')], retain=True)
+    open_page(broker.address, as_tree=True)
+    says('#summary', 'Click a row, then a value in the message that opens.')
+    click_row('#messages', 'orders')
+    says('#shown-topic', 'orders')
+    click_row('#payload', '500')
+    says('#menu[open]', '.amount')
+
+
+def test_the_console_says_why_a_filter_is_unknown():
+    broker = start()
+    publisher = Client(broker)
+    open_page(broker.address + '#topic=t')
+    await_counts()
+    publisher.publish([('t', '{"v":"low"}')])
+    for expression, cause in [
+        ('location=hall', 'there is no User Property location'),
+        ('.v>5', ".v is 'low', which is not a number"),
+        ('sql:.a IS NULL AND .b > 5', '.b is missing'),
+        ('get:.w', 'none of the fields that get: asks for'),
+        ('.c>5', '.c is missing'),
+    ]:
+        try_filter('t', expression)
+        says('#unknown-cause', cause)
+    publisher.publish([('t', '{"c":')])
+    says('#unknown-cause', 'the payload is not JSON')
+
+
+def test_fields_in_separate_messages_and_deletions_are_not_unknown():
     broker = start()
     open_page(broker.address + '#topic=oven&filter=becomes%26partial%26.t>80%26.mode=run')
     await_counts()
@@ -66,7 +97,7 @@ def test_fields_in_separate_messages_and_deletions_are_not_unreadable():
     says('#messages', '.mode=run')
     assert texts(SIGNS) == ['✓', '–']
     try_filter('oven', '.t>80')
-    says('#unreadable', '1 unreadable')
+    says('#unknown', '1 unknown')
     Client(broker).publish([('oven', '')], retain=True)
     says('#delivered', 'Of 3 messages')
     assert texts(SIGNS) == ['–', '?', '✓']

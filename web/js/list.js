@@ -72,7 +72,7 @@ function whyEmpty() {
         ];
     }
     if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic or payload contains this.'];
-    return [input('unreadable-only').checked ? 'No message is unreadable.' : 'No message would pass.'];
+    return [input('unknown-only').checked ? 'The filter is unknown for no message.' : 'No message would pass.'];
 }
 
 /** The messages that have each word of the search in their topic or payload. @param {Message[]} messages */
@@ -86,10 +86,10 @@ function matchingSearch(messages) {
         : messages;
 }
 
-/** The messages that "Passed only" or "Unreadable only" selects, the oldest first. Undefined: neither is checked. */
+/** The messages that "Passed only" or "Unknown only" selects, the oldest first. Undefined: neither is checked. */
 function selection() {
     if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])];
-    if (input('unreadable-only').checked) return [...(replay?.unreadable.values() ?? [])];
+    if (input('unknown-only').checked) return [...(replay?.unknown.values() ?? [])];
     return undefined;
 }
 
@@ -149,7 +149,7 @@ function treeRows() {
 const isBrowsing = () => feed.topic == '#' && input('topic-search').value.trim() == '';
 
 /**
- * "3 of 12 topics would pass", and how many are unreadable. A topic whose last message is unreadable does not count as
+ * "3 of 12 topics would pass", and how many are unknown. A topic whose last message is unknown does not count as
  * arriving, although earlier ones did.
  * @param {Message[]} messages the last one of each topic
  * @returns {Element[]}
@@ -157,11 +157,11 @@ const isBrowsing = () => feed.topic == '#' && input('topic-search').value.trim()
 function arrivalsAmong(messages) {
     const topics = counted(messages.length, 'topic');
     if (!replay || input('filter').value.trim() == '') return [make('span', topics)];
-    const readable = messages.filter((message) => !replay?.isUnreadable(message));
-    const nArriving = readable.filter((message) => replay?.hasArrived(message)).length;
+    const decided = messages.filter((message) => !replay?.isUnknown(message));
+    const nArriving = decided.filter((message) => replay?.hasArrived(message)).length;
     const arrivals = make('span', `${count(nArriving)} of ${topics} would pass`);
-    const nUnreadable = messages.length - readable.length;
-    return nUnreadable ? [make('span.flag', `${count(nUnreadable)} unreadable`), arrivals] : [arrivals];
+    const nUnknown = messages.length - decided.length;
+    return nUnknown ? [make('span.flag', `${count(nUnknown)} unknown`), arrivals] : [arrivals];
 }
 
 /**
@@ -299,16 +299,16 @@ function contentOf(message, fate) {
 }
 
 /**
- * The last message of a topic does not tell whether an earlier one was an alarm, or unreadable.
+ * The last message of a topic does not tell whether an earlier one was an alarm, or unknown.
  * @param {NonNullable<Fate['ofTopic']>} counts
  */
-function talliesOf({all, arrived, unreadable}) {
+function talliesOf({all, arrived, unknown}) {
     const tally = make(
         arrived ? 'span.tally.yes' : 'span.tally.soft',
         `${count(arrived)} of ${count(all)}`,
         make('span.only-heard', ' passed'),
     );
-    return unreadable ? [make('span.flag', `${count(unreadable)} unreadable`), tally] : [tally];
+    return unknown ? [make('span.flag', `${count(unknown)} unknown`), tally] : [tally];
 }
 
 $('messages').onkeydown = (event) => {
@@ -317,8 +317,8 @@ $('messages').onkeydown = (event) => {
 };
 
 $('list-options').oninput = ({target}) => {
-    if (target == $('delivered-only')) input('unreadable-only').checked = false;
-    if (target == $('unreadable-only')) input('delivered-only').checked = false;
+    if (target == $('delivered-only')) input('unknown-only').checked = false;
+    if (target == $('unknown-only')) input('delivered-only').checked = false;
     $('messages').scrollTop = 0;
     resetList();
     refreshSoon();
