@@ -263,6 +263,19 @@ def test_an_edge_with_a_copied_identifier_takes_no_commands(certs):
     assert sites.arrivals() == sites.due
 
 
+@pytest.mark.parametrize('is_tied', [False, True])
+def test_an_edge_takes_the_identifier_of_another_on_another_port(certs, is_tied):
+    sites = Sites(certs, EDGES[:2])
+    if is_tied:
+        listener = f'listener 0 {sites.hub.broker.address}\n'
+        tied = listener + manual.example('sites-other-listeners')
+        sites.hub.broker.configuration = sites.hub.broker.configuration.replace(listener, tied)
+    play(sites, whole('restart flow cut'), random.Random(SEED))
+    sites.hub.connect('edge-b', 'edge-a').disconnect(0)
+    lost = {topic for _, topic, *_ in sites.due - sites.arrivals()}
+    assert ('edge-a/commands/door' in lost) != is_tied
+
+
 def test_a_copy_with_the_same_name_spares_the_database(certs):
     hub = Place(certs)
     hub.restart()
