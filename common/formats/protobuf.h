@@ -1,6 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * protobuf: reads the wire format of Protocol Buffers, field by field and without copying. */
+ * protobuf: reads the wire format of Protocol Buffers, field by field and without copying.
+ *
+ * Libraries hide which fields were sent twice, which rules must know. So both Sparkplug and the operator's own types
+ * are read with these functions.
+ *
+ * A message is a row of fields, in any order. Each begins with a *tag*: its number, and a *wire type* that says only
+ * how long its value is. A *varint* is a number with seven bits in each byte. A text, a nested message and a packed
+ * list are all PB_BYTES; only a schema tells them apart. Protobuf's obsolete groups are not read, and count as damage.
+ *
+ * `rest` is the unread part of a payload. The pb_take functions advance it, and their results point into the payload.
+ * false means that the bytes are cut off or invalid; `rest` may then have moved.
+ */
 #ifndef FORMATS_PROTOBUF_H
 #define FORMATS_PROTOBUF_H
 
@@ -12,7 +23,8 @@
 /* Wire types as bits, because a field may allow several. */
 enum pb_wire { PB_VARINT = 1 << 0, PB_FIXED64 = 1 << 1, PB_BYTES = 1 << 2, PB_FIXED32 = 1 << 5 };
 
-/* The wire types of a message's fields, by number. Fields with 0 are skipped. */
+/* For pb_next: the allowed wire types of a message's fields, by number. Fields with 0 or a higher number are
+ * skipped. */
 struct pb_schema {
     uint8_t wires[20];
 };
@@ -20,7 +32,7 @@ struct pb_schema {
 struct pb_field {
     uint32_t number;
     enum pb_wire wire;
-    uint64_t bits;          /* the value, unless it is PB_BYTES */
+    uint64_t bits;          /* the value; for PB_BYTES, its length */
     struct sf_text content; /* the value as it is encoded, without a length before it */
 };
 
@@ -81,6 +93,7 @@ PB_INLINE bool pb_take_fixed(struct sf_text *rest, size_t bytes, struct pb_field
     return true;
 }
 
+/* Take a value without a tag, as in a packed list. Set field->wire first. */
 PB_INLINE bool pb_take_value(struct sf_text *rest, struct pb_field *field) {
     const char *start = rest->data;
     uint64_t varint;
@@ -110,7 +123,8 @@ PB_INLINE bool pb_take_field(struct sf_text *rest, struct pb_field *field) {
     return pb_take_value(rest, field);
 }
 
-/* Take the next field that `schema` knows. false: the message ends, or there is a fault. */
+/* Take the next field of a Sparkplug message that `schema` knows. A damaged field sets the fault, and so does a known
+ * one with another wire type. false: the message ends, or there is a fault. */
 PB_INLINE bool pb_next(struct sf_text *message, const struct pb_schema *schema, struct pb_field *field_out,
                        struct fault *fault) {
     struct sf_text rest = *message;

@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * sparkplug_command: finds the parts of a command that a device may act on, but that its JSON leaves out. A rule
- * cannot judge such a command. */
+ * sparkplug_command: finds the parts of a command (NCMD or DCMD) that a device may act on, but that its JSON leaves
+ * out.
+ *
+ * The operator's rules judge a command by its JSON, so a client could get such a part past them. We therefore make the
+ * command unreadable. These *hidden parts* are a metric's properties and metadata, a template's parameters and its mark
+ * as a definition, and fields that Sparkplug 3.0 does not define. Only the last count even if they are empty or false,
+ * because many encoders write all known fields.
+ */
 #ifndef FORMATS_SPARKPLUG_COMMAND_H
 #define FORMATS_SPARKPLUG_COMMAND_H
 
 #include "common/formats/fault.h"
 
-/* Set `fault` if the command has such a part. Call this after decoding, which limits the depth of templates. */
+/* Set `fault` if the command has such a part. Call this after decoding, with the same `fault`: it does not report
+ * damage, and would follow nested templates to any depth. */
 void sparkplug_refuse_hidden_parts(struct sf_text payload, struct fault *fault);
 
 #endif
