@@ -29,7 +29,8 @@ __attribute__((weak)) unsigned invariant_deliveries;
 
 #endif
 
-/* Put this first in a function that removes subscriptions or logs. */
+/* Put this first in a function that logs, or that may remove a subscription which the broker is using. Some removals
+ * are safe during a delivery, as in broker_tree_find and loans.h, so broker_tree_remove itself does not assert this. */
 #define NOT_DURING_DELIVERY() INVARIANT(invariant_deliveries == 0)
 
 #endif
