@@ -3,9 +3,9 @@
  * fault: why a payload cannot be decoded, or a Protobuf schema cannot be read.
  *
  * Any byte of a payload can be wrong, so a check after each read and write would bury the decoders. Instead they share
- * one struct fault. Only the first fault is kept, because later ones are its consequences. Once it is set, readers
- * return no more fields, so every loop ends, and only the outermost function has to check. What was written by then is
- * useless.
+ * one struct fault. Only the first fault is kept, because later ones are its consequences. Once it is set, pb_next and
+ * descriptor_next return no more fields, so loops over them end, and only the outermost function has to check. Any
+ * other loop must test is_set itself. After a fault, the JSON is useless.
  */
 #ifndef FORMATS_FAULT_H
 #define FORMATS_FAULT_H

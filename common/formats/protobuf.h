@@ -23,8 +23,8 @@
 /* Wire types as bits, because a field may allow several. */
 enum pb_wire { PB_VARINT = 1 << 0, PB_FIXED64 = 1 << 1, PB_BYTES = 1 << 2, PB_FIXED32 = 1 << 5 };
 
-/* For pb_next: the allowed wire types of a message's fields, by number. Fields with 0 or a higher number are
- * skipped. */
+/* For pb_next: the allowed wire types of a message's fields, by number. A field is skipped if its element is 0, or
+ * if its number is beyond the array. */
 struct pb_schema {
     uint8_t wires[20];
 };
