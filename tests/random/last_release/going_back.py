@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An operator goes back, and forward again. 1.5.0 skips the lines with what alarms have learnt. 1.10.0 has other names for
-share groups, and no $correlation_data. 1.12.0 lacks some forms of SQL, 1.13.0 Protobuf, and 1.14.0 prefixes."""
+share groups, and no $correlation_data. 1.12.0 lacks some forms of SQL, 1.13.0 Protobuf, and 1.14.0 prefixes.
+1.20.0 skips the names of queued Sparkplug messages."""
 
 import json
 from collections.abc import Iterator
@@ -11,9 +12,10 @@ from broker_histories import PLAIN, RECOMMENDED
 from builds import Build
 from on_brokers import History, Step
 from process import STORES
+from sparkplug_wire import FORMATS, birth, metric, payload
 
 VERSION_1_5_0, VERSION_1_10_0, VERSION_1_12_0, VERSION_1_13_0 = '92079e5d', 'd16ed0f4', '0792dba8', '273adec9'
-VERSION_1_14_0 = 'e507a085'
+VERSION_1_14_0, VERSION_1_20_0 = 'e507a085', '0331fa9f'
 SUBSCRIPTIONS = [
     'washer?becomes&skip:first&$payload<5',
     'motor?becomes&partial&.t>80&.mode=run',
@@ -181,9 +183,30 @@ def faults_of_prefixes(new: Build) -> Iterator[str]:
             yield f'{name}, with {store}: {result}'
 
 
+def faults_of_names(new: Build) -> Iterator[str]:
+    back, forward = ('restart', builds.build(VERSION_1_20_0).plugin), ('restart', new.plugin)
+    data = payload([metric(0, 5)], timestamp=7)
+    queue: list[Step] = [
+        ('subscribe', 'c', ['spBv1.0/g/NDATA/n?get:.metrics', '?silent:10s&get:.metrics.Temp/spBv1.0/g/NDATA/+']),
+        ('leave', 'c'),
+        ('publish', 'spBv1.0/g/NBIRTH/n', birth(['Temp'])),
+        ('publish', 'spBv1.0/g/NDATA/n', data),
+    ]
+    rows: list[tuple[str, list[Step], str]] = [
+        ('a restart keeps the names', [forward], '{"Temp":5}'),
+        ('1.20.0 starts without them, and keeps the watchdog', [back], data.decode()),
+        ('they do not return with the upgrade', [back, forward], data.decode()),
+    ]
+    for name, restarts, expected in rows:
+        result = History(PLAIN._replace(config_file={'formats': FORMATS}), [*queue, *restarts, *END]).result(new)
+        if result != f'2 times granted 1 | {expected} | 5':
+            yield f'{name}: {result!r}'
+
+
 def faults(new: Build) -> Iterator[str]:
     yield from faults_of_alarms(new)
     yield from faults_of_filters(new)
     yield from faults_of_sql(new)
     yield from faults_of_protobuf(new)
     yield from faults_of_prefixes(new)
+    yield from faults_of_names(new)
