@@ -9,6 +9,7 @@ CAMPAIGN = manual.example('fleet-campaign')
 PUBLISH, CANCEL = manual.example('fleet-publish'), manual.example('fleet-cancel')
 SYNC, FILTER = manual.example('fleet-subscriptions').splitlines()
 ZONE = manual.example('fleet-properties').strip()
+ZONE_AND_PERCENTAGE = manual.example('fleet-properties-sql').strip()
 CONTROL = '$CONTROL/subscription-filter/v1'
 
 

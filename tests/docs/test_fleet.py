@@ -7,7 +7,7 @@ import shlex
 import manual
 import mqtt
 import pytest
-from fleet import CAMPAIGN, CANCEL, CONTROL, FILTER, PUBLISH, SYNC, ZONE, Fleet, names
+from fleet import CAMPAIGN, CANCEL, CONTROL, FILTER, PUBLISH, SYNC, ZONE, ZONE_AND_PERCENTAGE, Fleet, names
 from production import arrived
 
 UP_TO_THE_AUDIENCE = FILTER[: FILTER.index('.models')]
@@ -121,6 +121,16 @@ def test_an_audience_in_user_properties(fleet):
     fleet.run(manual.example('fleet-cancel-zones'))
     fleet.publish('down/acme/price/1', '21', [('zone', 'north')])
     assert [names(arrived(device)) for device in devices] == [['1', '1 deleted', '1'], ['1', '1 deleted'], []]
+
+
+def test_a_percentage_in_user_properties_finds_each_zone_and_needs_no_properties_in_a_deletion(fleet):
+    filters = [ZONE_AND_PERCENTAGE.replace('north', zone) for zone in ('north', 'south', 'west')]
+    filters.append(ZONE_AND_PERCENTAGE.replace('37', '40'))
+    devices = [fleet.device(each, name=f'd{number}') for number, each in enumerate(filters)]
+    fleet.publish('down/acme/price/1', '21', [('zone', 'north'), ('zone', 'south'), ('salt', '70'), ('pct', '10')])
+    fleet.publish('down/acme/price/2', '21', [('zone', 'north'), ('salt', '70'), ('Pct', '10')])
+    fleet.publish('down/acme/price/1', '')
+    assert [names(arrived(device)) for device in devices] == [['1', '1 deleted']] * 2 + [['1 deleted']] * 2
 
 
 def test_a_queue_has_what_the_old_filter_wanted(fleet):

@@ -4,15 +4,22 @@ the back end's ledger. The devices do not check the audience themselves, which w
 
 import itertools
 import json
+import os
 import socket
+import subprocess
 
+import manual
 import mqtt
 import pytest
-from connection import Connection
+from cases import skip_without, to_close
+from connection import PATIENCE_S, Connection
 from fleet import CAMPAIGN, FILTER, SYNC, ZONE, Fleet
 from production import PASSWORD, arrived
 from relay import Relay
+from stage import ROOT
 
+MODULES = ROOT / '.deps/mqttjs/node_modules'
+COMMANDS = 'down/acme/cmd/all'
 N_COMMANDS = 300  # far more than the 20 that the broker sends at once
 new_values = (b'%d' % number for number in itertools.count())
 
@@ -32,8 +39,13 @@ class Device:
     def __init__(self, backend, name, group):
         self.backend, self.name, self.group = backend, name, group
         self.sync = SYNC.replace('d1', name)
-        self.filter = backend.filter.replace('m1', group).replace('north', group)
-        self.revisions, self.acts, self.commands = {}, [], set()
+        self.version = '20901'
+        self.revisions, self.acts = {}, []
+        self.commands, self.n_repeats = [], 0  # a command's payload is its ID
+
+    @property
+    def filter(self):
+        return self.backend.filter.replace('m1', self.group).replace('north', self.group).replace('20901', self.version)
 
     def connect(self, address=None):
         address = address or self.backend.broker.address
@@ -49,8 +61,10 @@ class Device:
     def take(self):
         messages = self.link.take(set())
         for message in messages:
-            if message.qos > 0:
-                self.commands.add(message.payload)
+            if message.qos > 0 and message.payload in self.commands:
+                self.n_repeats += 1
+            elif message.qos > 0:
+                self.commands.append(message.payload)
             elif message.topic != self.sync:
                 self.waiting[message.topic] = message.payload
         return messages
@@ -128,12 +142,12 @@ class Backend(Fleet):
 
     def __init__(self, subscription=FILTER, kinds=(Device, WithQueue, WithQueueAndTwoSyncs)):
         super().__init__()
-        self.filter, self.ledger, self.commands = subscription, {}, set()
+        self.filter, self.ledger, self.deletions, self.commands = subscription, {}, [], []
         self.devices = [kind(self, kind.__name__ + group, group) for kind in kinds for group in ('m1', 'm2')]
         self.with_queues = [device for device in self.devices if not device.clean_start]
         for device in self.with_queues:
             device.connect()
-            device.link.subscribe('down/acme/cmd/all', 1)
+            device.link.subscribe(COMMANDS, 1)
             device.sleep()
 
     def settle(self):
@@ -155,11 +169,23 @@ class Backend(Fleet):
     def cancel(self, number):
         _, audience = self.ledger.pop(self.topic(number))
         self.publish(self.topic(number), '', self.properties(audience))
+        self.deletions.append((self.topic(number), '', self.properties(audience)))
 
-    def send_commands(self):
-        commands = list(itertools.islice(new_values, N_COMMANDS))
-        self.connect('backend').ping(b''.join(mqtt.publication('down/acme/cmd/all', each, qos=1) for each in commands))
-        self.commands.update(commands)
+    def steps_after_a_crash(self):
+        """Yields after each message, so that devices can act on it."""
+        for deletion in self.deletions:
+            yield self.publish(*deletion)
+        for topic, (revision, audience) in self.ledger.items():
+            yield self.offer(topic.split('/')[-1], revision, *audience)
+
+    def send_commands(self, number=N_COMMANDS):
+        self.commands += itertools.islice(new_values, number)
+        self.publish_last_commands(number)
+
+    def publish_last_commands(self, number):
+        self.connect('backend').ping(
+            b''.join(mqtt.publication(COMMANDS, each, qos=1) for each in self.commands[-number:])
+        )
 
     def crash(self):
         self.broker.kill()
@@ -271,6 +297,118 @@ def test_a_crash_rolls_no_device_back(subscription):
     backend.offer(1, 2, 'm1')
     backend.devices.append(sleeper)
     backend.wake_all()
+
+
+@with_both_audiences
+def test_the_steps_after_a_crash_restore_the_campaigns_and_revive_none(subscription):
+    """The eager devices act at once on each repeated message. The others still hold what the crash has brought back."""
+    backend = Backend(subscription)
+    backend.offer_five(0)
+    backend.restart()
+    backend.change_five(0)
+    backend.offer_five(5)
+    backend.change_five(5)
+    backend.crash()
+    eager = [Device(backend, 'eager' + group, group) for group in ('m1', 'm2')]
+    for device in backend.devices + eager:
+        device.wake()
+    for device in eager:
+        device.waiting.clear()
+    for _ in backend.steps_after_a_crash():
+        for device in eager:
+            device.read_all()
+            due = backend.due(device)
+            assert device.act().items() <= due.items()
+    assert not any(backend.due(device) for device in eager)
+    for device in backend.devices:
+        device.read_all()
+        backend.judge(device)
+
+
+def test_a_rollback_reaches_only_updated_devices_even_one_that_was_still_installing():
+    backend = Backend(kinds=[])
+    updated, installing, holding, asleep = devices = [Device(backend, f'd{number}', 'm1') for number in range(4)]
+    backend.offer(1, 1, 'm1')
+    for device in updated, installing:
+        device.wake()
+        backend.judge(device)
+    updated.version = '21000'
+    for device in updated, holding:
+        device.wake()
+    backend.cancel(1)
+    backend.publish(backend.topic(1), json.dumps(json.loads(CAMPAIGN) | {'revision': 2, 'min': 21000, 'max': 21000}))
+    installing.version = '21000'
+    for device in installing, asleep:
+        device.wake()
+    for device in devices:
+        device.read_all()
+    assert [device.act() for device in devices] == [{backend.topic(1): 2}] * 2 + [{}] * 2
+
+
+@with_both_audiences
+def test_a_device_reconnects_when_a_fact_changes(subscription):
+    """The last device only subscribes again, and so acts on the campaigns for its old group too."""
+    backend = Backend(subscription)
+    only_subscribes = Device(backend, 'lazy', 'm1')
+    backend.offer(1, 1, 'm1')
+    backend.offer(2, 1, 'm2')
+    for device in *backend.devices, only_subscribes:
+        device.wake()
+        device.group = 'm2' if device.group == 'm1' else 'm1'
+    backend.offer(3, 1, 'm1')
+    for device in backend.devices:
+        device.link.socket.close()
+        device.wake()
+        backend.judge(device)
+    only_subscribes.subscribe()
+    only_subscribes.await_sync()
+    assert list(only_subscribes.act()) == [backend.topic(number) for number in (1, 3, 2)]
+
+
+def test_with_ids_each_command_runs_once_and_in_order_after_a_cut_and_a_crash():
+    backend = Backend(kinds=[WithQueue])
+    awake, asleep = backend.devices
+    backend.send_commands(3)
+    backend.restart()
+    backend.send_commands(3)  # the crash loses these
+    awake.connect()
+    awake.link.ping()
+    awake.commands += [message.payload for message in awake.link.inbox]
+    awake.link.socket.close()  # before it has acknowledged them
+    awake.wake()
+    awake.sleep()
+    assert awake.n_repeats == 6
+    backend.crash()
+    backend.publish_last_commands(6)
+    backend.send_commands(1)
+    backend.wake_all()
+    assert awake.commands == asleep.commands == backend.commands
+    assert (awake.n_repeats, asleep.n_repeats) == (6 + 3 + 6, 3)
+
+
+def test_the_session_of_a_retired_device_ends_with_clean_start():
+    backend = Backend(kinds=[WithQueue])
+    name = backend.devices[0].name
+    backend.run(f'mosquitto_sub -u acme -P PASSWORD -i {name} -t sync/{name} -E')
+    assert not backend.connect('acme', name).is_resumed
+
+
+def test_mqtt_js_gets_its_campaign_and_its_command_after_it_has_reconnected_by_itself():
+    skip_without('node')
+    if not MODULES.exists():
+        pytest.skip('scripts/setup installs MQTT.js where node and npm are')
+    backend = Backend(kinds=[])
+    relay = Relay(backend.broker.address)
+    backend.offer(1, 1, 'm1')
+    options = '{' + manual.example('fleet-session') + '}'
+    command = ['node', ROOT / 'tests/docs/fleet_device.js', str(relay.port), options, SYNC, FILTER, COMMANDS]
+    environment = os.environ | {'NODE_PATH': str(MODULES)}
+    device = subprocess.Popen(['timeout', str(PATIENCE_S), *command], env=environment, stdout=subprocess.PIPE)
+    to_close.append(device.terminate)
+    assert json.loads(device.stdout.readline()) == [backend.topic(1)]
+    relay.cut_after(0)
+    backend.send_commands(1)
+    assert json.loads(device.stdout.readline()) == [COMMANDS, backend.topic(1)]
 
 
 def test_a_copied_device_disconnects_its_original_until_it_has_its_own_identifier():
