@@ -37,8 +37,10 @@ def field(number: int, value: float | bytes) -> bytes:
     return bytes([number << 3, *(bits | 128 for bits in lower), highest])
 
 
-def as_sparkplug(seq: int, verb: str = 'DDATA') -> bytes:
+def as_sparkplug(seq: int, verb: str = 'DDATA', n_bad: int = 0) -> bytes:
+    """The first `n_bad` metrics have a bad quality."""
     payload = field(1, NOW_MS + seq)
+    bad = field(9, field(1, b'Quality') + field(2, field(1, 3) + field(3, 0)))
     for alias, (name, value) in enumerate(metrics(seq).items()):
         definition = field(1, name.encode()) + field(4, TYPES[type(value)]) if verb == 'DBIRTH' else b''
         payload += field(
@@ -46,6 +48,7 @@ def as_sparkplug(seq: int, verb: str = 'DDATA') -> bytes:
             definition
             + field(2, alias)
             + field(3, NOW_MS + seq)
+            + (bad if alias < n_bad else b'')
             + field({float: 12, int: 10, bool: 14}[type(value)], value),
         )
     return bytes([PUBLISH]) + with_length(
@@ -65,11 +68,12 @@ class Load:
     is_sparkplug: bool
     config: object = None
     readers: int = 1  # each has a filter of its own, which lets only message 0 through
+    n_bad: int = 0
 
     def cost(self, mosquitto: str, plugin: str, n: int) -> float:
         """Instructions for each of n messages."""
         filters = [[f'+/plant/DDATA/%23?.metrics.Count<10000.{i + 1:03}'] for i in range(self.readers)]
-        messages = [as_sparkplug(i) if self.is_sparkplug else as_json(i) for i in range(10 + n)]
+        messages = [as_sparkplug(i, n_bad=self.n_bad) if self.is_sparkplug else as_json(i) for i in range(10 + n)]
         with ExitStack() as stack:
             broker = CountedMosquitto(
                 stack, [mosquitto], plugin, filters or [['+/plant/DDATA/%23?$qos=1', 'other?.a=1']], self.config
@@ -84,6 +88,7 @@ LOADS = {
     'json': Load(False),
     'json-beside-formats': Load(False, FORMATS),
     'sparkplug': Load(True, FORMATS),
+    'sparkplug-one-bad': Load(True, FORMATS, n_bad=1),
     'json-20-filters': Load(False, readers=20),
     'sparkplug-20-filters': Load(True, FORMATS, readers=20),
     'json-unread': Load(False, readers=0),
