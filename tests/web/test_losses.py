@@ -53,7 +53,7 @@ def test_one_renamed_sensor_among_18_stands_out():
     says('#verdict', '? unknown, so held back')
 
     try_filter('plant/+', 'sql:.temp IS NOT NULL')
-    says('#no-messages', 'The filter is unknown for no message.')
+    says('#no-messages', 'No message counts as unknown.')
     browser.click('#unknown-only')
     says('#messages', 'plant/dev17')
     assert '?' not in texts(SIGNS)

@@ -72,7 +72,7 @@ function whyEmpty() {
         ];
     }
     if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic or payload contains this.'];
-    return [input('unknown-only').checked ? 'The filter is unknown for no message.' : 'No message would pass.'];
+    return [input('unknown-only').checked ? 'No message counts as unknown.' : 'No message would pass.'];
 }
 
 /** The messages that have each word of the search in their topic or payload. @param {Message[]} messages */
