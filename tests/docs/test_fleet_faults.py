@@ -5,6 +5,7 @@ the back end's ledger. The devices do not check the audience themselves, which w
 import itertools
 import json
 import os
+import random
 import socket
 import subprocess
 
@@ -16,6 +17,7 @@ from connection import PATIENCE_S, Connection
 from fleet import CAMPAIGN, FILTER, SYNC, ZONE, Fleet
 from production import PASSWORD, arrived
 from relay import Relay
+from seed import IS_LONG, SEED
 from stage import ROOT
 
 MODULES = ROOT / '.deps/mqttjs/node_modules'
@@ -231,7 +233,10 @@ def save_and_crash(backend):
 @with_both_audiences
 def test_campaigns_change_after_a_cut_wake_up_and_behind_a_long_queue(subscription):
     backend = Backend(subscription)
-    for number, interrupt in enumerate([Backend.settle, Backend.reload, Backend.restart, save_and_crash]):
+    interruptions = [Backend.settle, Backend.reload, Backend.restart, save_and_crash]
+    if IS_LONG:
+        interruptions += random.Random(SEED).choices(interruptions, k=30)
+    for number, interrupt in enumerate(interruptions):
         backend.offer_five(5 * number)
         backend.send_commands()
         for device in backend.devices:
@@ -254,10 +259,10 @@ def test_a_persistent_session_keeps_a_cancelled_campaign_after_a_cut():
     assert device.act() == {backend.topic(1): 1}
 
 
-def test_a_wake_up_is_cut_at_each_hundredth_byte():
+def test_a_wake_up_is_cut_anywhere():
     backend = Backend()
     relay = Relay(backend.broker.address)
-    for number, n_bytes in enumerate(range(1, 700, 100)):
+    for number, n_bytes in enumerate(range(1, 602, 10 if IS_LONG else 100)):
         backend.offer_five(5 * number)
         for device in backend.devices:
             relay.cut_after(n_bytes)

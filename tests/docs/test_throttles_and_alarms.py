@@ -7,6 +7,7 @@ import re
 import shlex
 import signal
 from contextlib import suppress
+from itertools import product
 
 import manual
 import mqtt
@@ -14,6 +15,7 @@ import pytest
 from connection import YEAR_S, Connection
 from production import PASSWORD, RECOMMENDED, SYS, Site, arrived
 from relay import Relay
+from seed import IS_LONG
 
 RIGHTS = 'user billing\ntopic read #\nuser shop\ntopic write #\n'
 THROTTLE = shlex.split(manual.example('throttle-shared-topic'))[-1]
@@ -29,7 +31,10 @@ SENSORS = [
     {'model': 'C', 'channel': 7},
 ]
 
-each_fault = pytest.mark.parametrize('fault', ['cut', 'reload', 'restart', 'crash'])
+FAULTS = ['cut', 'reload', 'restart', 'crash']
+SERIES = [' '.join(faults) for faults in product(FAULTS[1:], repeat=3)] if IS_LONG else []
+
+each_fault = pytest.mark.parametrize('fault', FAULTS)
 each_format = pytest.mark.parametrize('has_properties', [False, True], ids=['JSON', 'User Properties'])
 
 
@@ -177,8 +182,8 @@ def names(reader):
 
 
 @each_format
-@each_fault
-def test_each_copy_gets_the_alarms_of_the_warm_and_the_dead_and_no_others(fault, has_properties):
+@pytest.mark.parametrize('faults', FAULTS + SERIES)
+def test_each_copy_gets_the_alarms_of_the_warm_and_the_dead_and_no_others(faults, has_properties):
     plant = Plant(has_properties)
     alarms = [plant.reader(f'alarm-{n}', ALARM) for n in (1, 2)]
     watchdogs = [plant.reader(f'watchdog-{n}', WATCHDOG) for n in (1, 2)]
@@ -187,7 +192,8 @@ def test_each_copy_gets_the_alarms_of_the_warm_and_the_dead_and_no_others(fault,
     plant.publish(freezers(early=-5))
     for reader in alarms:
         reader.client.ping()  # this alarm is sent, but not acknowledged, when the fault comes
-    plant.suffer(fault, alarms + watchdogs)
+    for fault in faults.split():
+        plant.suffer(fault, alarms + watchdogs)
     plant.wait(600)
     plant.publish(freezers(good=-18, late=-5) + [('freezer/early', {'name': 'early'})])
     plant.wait(301)
@@ -195,7 +201,7 @@ def test_each_copy_gets_the_alarms_of_the_warm_and_the_dead_and_no_others(fault,
         assert names(reader) == {'early', 'late'}
     for reader in watchdogs:
         assert names(reader) == {'dead'}
-    assert all(reader.network.has_cut.is_set() == (fault == 'cut') for reader in alarms + watchdogs)
+    assert all(reader.network.has_cut.is_set() == (faults == 'cut') for reader in alarms + watchdogs)
 
 
 def test_a_copy_with_the_same_identifier_takes_the_alarms_away():
