@@ -2,12 +2,12 @@
 """Protobuf for tests: schemas by protoc, and payloads by hand, so that they can be what no library writes."""
 
 import functools
+import shutil
 import struct
 import subprocess
 import tempfile
 from pathlib import Path
 
-from cases import skip_without
 from mqtt import varint
 
 SCHEMA = '''
@@ -47,7 +47,10 @@ def nested(levels: int) -> bytes:
 
 @functools.cache
 def compiled(text: str, flags: str = '--include_imports') -> bytes:
-    skip_without('protoc')
+    if shutil.which('protoc') is None:
+        from cases import skip_without  # only here, because the benchmarks use this module without pytest
+
+        skip_without('protoc')
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, 'x.proto').write_text(text)
         subprocess.run(['protoc', *flags.split(), '--descriptor_set_out=x.desc', 'x.proto'], cwd=folder, check=True)
