@@ -45,10 +45,10 @@ static void empty_slot(struct slot *slot) {
     *slot = (struct slot){0};
 }
 
-/* FNV-1a is good enough: a collision only means that an expression is compiled again, or a note is left out. */
 /* Find or compile an expression or a subscription. NULL: it is invalid. The slot keeps the subject. */
 static enum cli_exit find_subject(struct matcher *matcher, const char *text, size_t bytes,
                                   const struct subject **subject_out) {
+    /* FNV-1a is good enough: a collision only means that an expression is compiled again. */
     struct slot *slot = &matcher->slots[text_hash_64(TEXT_HASH_64_START, text, bytes) % N_SLOTS];
     *subject_out = NULL;
     if (strlen(text) < bytes) {

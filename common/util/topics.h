@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * topics: topic filters of rules. */
+ * topics: checks MQTT topic filters, and compares them with each other. */
 #ifndef UTIL_TOPICS_H
 #define UTIL_TOPICS_H
 
