@@ -35,7 +35,8 @@ def await_broker(machine):
 def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):
     check_console(machine)
     [conf], _, [restart], [logs] = read_column('docker-places', 'docker')
-    [config_file], [setting, above], [reload] = read_column('config-file-steps', 'docker')
+    [config_file], [setting, above] = read_column('config-file-steps', 'docker')
+    [reload], _ = read_column('reload-commands', 'docker')
     machine.append(config_file, '{}')
     machine.edit(conf, f'^{above} .*', rf'&\n{setting}')
     machine.run(restart)

@@ -32,7 +32,8 @@ def test_a_filter_survives_a_reload_and_a_reboot(machine):
     add_filter(machine)
 
     _, [conf], [restart], [log] = read_column('install-places', 'Debian')
-    [config_file], [setting, above], [reload] = read_column('config-file-steps', 'Debian')
+    [config_file], [setting, above] = read_column('config-file-steps', 'Debian')
+    [reload], _ = read_column('reload-commands', 'Debian')
     machine.append(config_file, '{}')
     machine.edit(conf, f'^{above} .*', rf'&\n{setting}')
     machine.run(restart)
