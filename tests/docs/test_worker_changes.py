@@ -5,7 +5,6 @@ goes wrong without it. The controls run only in long runs."""
 import itertools
 import json
 import shlex
-import signal
 import threading
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
@@ -16,11 +15,10 @@ import pytest
 from cases import to_close
 from production import FOR_WORKERS
 from seed import IS_LONG
-from worker import END_SESSION, PROGRAM, TELLS_IDLE, Site, Worker
+from worker import CATCH_ALL, END_SESSION, PROGRAM, TELLS_IDLE, Site, Worker
 
 SMALL, SMALL_WIDENED, LARGE, LARGE_NARROWED = manual.code_spans(manual.example('workers-divide'))
 [PREFIXED] = manual.code_spans(manual.example('workers-prefix'))
-CATCH_ALL = manual.example('workers-unwanted').strip()
 GROUP = '$share/workers/orders'
 AMOUNTS = 50, 150, 500
 
@@ -88,9 +86,7 @@ class Fleet:
         self.order()
 
     def await_idle(self, name):
-        start = len(self.site.done.lines)
-        self.running[name].process.send_signal(signal.SIGUSR2)
-        self.site.done.await_line('idle', start)
+        self.running[name].await_idle(self.site)
 
     def leave(self, name, program=PROGRAM, answer='has left'):
         self.start(name, '--leave', program, answer)

@@ -20,10 +20,12 @@ from connection import PATIENCE_S
 from production import FOR_WORKERS, PATH
 from seed import IS_LONG
 from worker import (
+    CATCH_ALL,
     CHANGE,
     END_SESSION,
     LEAVE,
     MODULES,
+    PROGRAM,
     ROLL_BACK,
     STARTS,
     Python,
@@ -31,6 +33,8 @@ from worker import (
     Worker,
     in_both_languages,
     replaced,
+    subscriptions_of,
+    with_retry_topic,
 )
 
 BAD_JOB = '{"amount":666}'
@@ -258,7 +262,7 @@ def test_a_dead_worker_keeps_its_queue_until_it_is_removed(site, interrupt):
 def test_a_log_of_bare_payloads_runs_again(site):
     jobs = site.order(30)  # nobody gets them
     (site.folder / 'left.log').write_text(''.join(jobs))
-    Worker(site, STARTS[0])
+    Worker(site, STARTS[0], with_retry_topic(PROGRAM))
     site.run(manual.example('workers-rerun-payloads'))
     site.await_only(jobs)
 
@@ -274,7 +278,8 @@ def test_a_member_that_wants_every_job_survives_a_restart(site):
 
 @in_both_languages
 def test_with_the_rights_of_the_page_a_failed_job_is_kept_and_blocks_nothing(tmp_path, language):
-    (tmp_path / 'acl').write_text('topic write orders\n' + manual.example('workers-acl').replace('worker', 'w1'))
+    rights = replaced(manual.example('workers-acl'), 'user worker', 'user w1')
+    (tmp_path / 'acl').write_text('topic write orders\n' + rights)
     site = Site(f'acl_file {tmp_path}/acl\n')
     site.collect_failures('-u w1 -E')
     Worker(site, STARTS[0], language.with_login(throwing(language)))
@@ -420,7 +425,7 @@ def test_a_worker_without_a_filter_does_not_join(site, language):
 
 def test_the_jobs_that_no_filter_wants(site):
     auditor = site.connect('auditor')
-    auditor.subscribe(shlex.split(manual.example('workers-unwanted'))[-1], 1)
+    auditor.subscribe(subscriptions_of(CATCH_ALL)[0], 1)
     job = '{"amount":500}'
     unwanted = [
         '{"amount":100}',

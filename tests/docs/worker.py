@@ -25,6 +25,8 @@ STARTS = manual.example('workers-start').splitlines()
 CHANGE = manual.example('workers-change')
 ROLL_BACK = manual.example('workers-roll-back')
 LEAVE, SAVE_QUEUE = manual.examples('workers-remove')
+RERUN = manual.example('workers-rerun')
+CATCH_ALL = manual.example('workers-unwanted').strip()
 END_SESSION = f'{SAVE_QUEUE.strip()} {manual.code_spans(manual.example("workers-end-session"))[0]}'
 # With these lines, SIGUSR2 makes the worker print "idle" when the broker has all its PUBACKs, and no further job for it.
 TELLS_IDLE = """
@@ -47,6 +49,15 @@ if not MODULES.exists():
 def replaced(text, old, new):
     assert old in text
     return text.replace(old, new)
+
+
+def with_retry_topic(program):
+    return replaced(program, "['$share/workers/orders']", manual.example('workers-groups').strip())
+
+
+def subscriptions_of(command):
+    words = shlex.split(command)
+    return [topic for option, topic in zip(words, words[1:]) if option == '-t']
 
 
 def saved_jobs(file):
@@ -122,8 +133,8 @@ class Site(Process):
         assert broker.has_started, broker.log
         self.shop = self.connect('shop')
 
-    def connect(self, name):
-        client = Connection(str(self.folder / 'socket'), name, '')
+    def connect(self, name, user=''):
+        client = Connection(str(self.folder / 'socket'), name, user)
         to_close.append(client.socket.close)
         return client
 
@@ -137,6 +148,12 @@ class Site(Process):
     def restart(self):
         self.stop()
         self.start()
+
+    def set_rules(self, rules):
+        (self.folder / 'subscription-filter-settings.json').write_text(json.dumps({'rules': rules}))
+        start = len(self.log.lines)
+        self.process.send_signal(signal.SIGHUP)
+        self.log.await_line(f'in force: {len(rules)} rule', start)
 
     def save(self):
         start = len(self.log.lines)
@@ -196,6 +213,12 @@ class Worker(Process):
         self.watch(process, process.stderr)
         self.job_reader = site.done.follow(self.read_jobs())
         self.log.await_line(answer)
+
+    def await_idle(self, site):
+        """The program must have the lines of TELLS_IDLE."""
+        start = len(site.done.lines)
+        self.process.send_signal(signal.SIGUSR2)
+        site.done.await_line('idle', start)
 
     def read_jobs(self):
         for line in self.process.stdout:
