@@ -32,6 +32,10 @@ skip_without('openssl')
 
 EDGES = ['edge-a', 'edge-b', 'edge-c']
 HIGH, LOW = [('severity', 'high')], [('severity', 'low')]
+EDGE_LIMIT, HUB_LIMIT = (
+    int(re.search(r'max_queued_messages (\d+)', lines)[1]) for lines in (PLAIN, manual.example('sites-hub-queue'))
+)
+LINKS = [manual.code_spans(row) for row in manual.example('sites-links').splitlines()[2:]]
 RIGHTS = 'user shop\ntopic readwrite #\ntopic read $SYS/#\n'
 CERTIFICATE = '''openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 36500 -subj /CN=test \
     -addext subjectAltName=IP:127.0.0.1 -keyout broker.key -out broker.crt && cp broker.crt ca.crt'''
@@ -99,6 +103,9 @@ class Place(Site):
     def add_bridge(self, lines, link):
         self.broker.configuration += self.localize(re.sub('address .*', f'address 127.0.0.1:{link.port}', lines))
 
+    def limit_queues(self, limit):
+        self.broker.configuration = re.sub(r'(?<=max_queued_messages )\d+', str(limit), self.broker.configuration)
+
     def protect(self):
         (self.etc / 'mosquitto.conf').touch()
         owner = f'{getpass.getuser()}:{grp.getgrgid(os.getgid()).gr_name}'
@@ -129,16 +136,9 @@ class Sites:
         self.hub, self.edges = Place(certs), {name: Place(certs) for name in names}
         self.places, self.links = [self.hub, *self.edges.values()], []
         self.due, self.states, self.number = set(), {}, 0
-        for name, edge in self.edges.items():
-
-            def copied(marker):
-                return edit(manual.example(marker).replace('edge-a', name), name)
-
-            self.links += [Link(edge.port), Link(self.hub.port)]
-            self.hub.add_bridge(copied('sites-hub'), self.links[-2])
-            edge.add_bridge(copied('sites-edge'), self.links[-1])
-            self.hub.run(copied('sites-hub-login'))
-            edge.run(copied('sites-edge-login'))
+        self.hub.limit_queues(HUB_LIMIT)
+        for name in names:
+            self.connect_edge(name, edit)
         self.hub.settings.write_text(manual.example('sites-rules'))
         for place in self.places:
             place.protect()
@@ -146,6 +146,23 @@ class Sites:
         for edge in self.edges.values():
             edge.client.subscribe('+/commands/#', 1)
         self.await_flow()
+
+    def connect_edge(self, name, edit=lambda block, name: block):
+        def copied(marker):
+            return edit(manual.example(marker).replace('edge-a', name), name)
+
+        edge = self.edges[name]
+        self.links += [Link(edge.port), Link(self.hub.port)]
+        self.hub.add_bridge(copied('sites-hub'), self.links[-2])
+        edge.add_bridge(copied('sites-edge'), self.links[-1])
+        self.hub.run(copied('sites-hub-login'))
+        edge.run(copied('sites-edge-login'))
+
+    def link_states(self):
+        """Of the first edge's two links, as the hub reports them."""
+        return [
+            self.hub.retained(wildcard)[topic.replace('HOSTNAME', socket.gethostname())] for wildcard, topic in LINKS
+        ]
 
     def pass_time(self, seconds):
         for place in self.places:
@@ -209,6 +226,15 @@ def play(sites, history, chance):
         for seconds in 1, 1, 70 if step == 'fall_silent' else 1:  # a silent link ends by its keepalive
             sites.traffic(chance)
             sites.pass_time(seconds)
+
+
+def pass_time_until(places, condition):
+    deadline = time.monotonic() + PATIENCE_S
+    while not condition():
+        assert time.monotonic() < deadline, [place.broker.log()[-3000:] for place in places]
+        for place in places:
+            place.broker.pass_time(1000)
+            place.read()
 
 
 def whole(steps):
@@ -296,13 +322,14 @@ def test_only_the_rules_keep_an_edge_to_its_topics(certs, has_rules):
     hub, edge = sites.places
     if not has_rules:
         hub.settings.write_text('{}')
-    edge.add_rights('user hub\ntopic read edge-b/#\ntopic read $SYS/#\n')
+    edge.add_rights('user hub\ntopic read edge-b/#\ntopic read $SYS/#\nuser shop\ntopic write $SYS/#\n')
     play(sites, whole('cut reload'), random.Random(SEED))
     session = edge.connect('hub')
     for topic_filter in 'edge-b/#', '$SYS/broker/connection/#':
         session.subscribe(topic_filter, 1 | RETAIN_AS_PUBLISHED)
     session.disconnect()
     edge.publish('edge-b/door', b'open', retain=True)
+    edge.publish('$SYS/broker/connection/edge-b/state', b'1', retain=True)
     assert sites.arrivals() == sites.due
     assert hub.retained('edge-b/#') == ({} if has_rules else {'edge-b/door': b'open'})
     assert len(hub.retained('$SYS/broker/connection/+/state')) == (1 if has_rules else 2)
@@ -355,6 +382,83 @@ def test_the_state_of_a_link(certs):
     assert sites.hub.retained('$SYS/broker/connection/+/state') == {topic: b'1'}
     play(sites, whole('cut'), random.Random(SEED))
     assert sites.hub.retained('$SYS/broker/connection/+/state') == {topic: b'0'}
+
+
+def test_the_hub_reports_a_broken_command_link_except_after_its_own_crash(certs):
+    sites = Sites(certs, EDGES[:1])
+    hub, commands = sites.hub, sites.links[1]
+    assert sites.link_states() == [b'1', b'1']
+    commands.cut()
+    pass_time_until(sites.places, lambda: sites.link_states() == [b'1', b'0'])
+
+    sites.arrivals()
+    assert sites.link_states() == [b'1', b'1']
+    commands.fall_silent()
+    hub.restart()
+    assert sites.link_states()[1] == b'0'
+
+    sites.arrivals()
+    sites.pass_time(11)  # more than autosave_interval
+    commands.fall_silent()
+    hub.broker.kill()
+    hub.start()
+    assert sites.link_states()[1] == b'1'
+
+
+@pytest.mark.parametrize('hub_limit, loses', [(EDGE_LIMIT, True), (HUB_LIMIT, False)])
+def test_the_queue_of_a_slow_application_must_hold_the_backlogs_of_all_edges(certs, hub_limit, loses):
+    scale, sites = 200, Sites(certs)
+    for place in sites.places:
+        place.limit_queues((hub_limit if place is sites.hub else EDGE_LIMIT) // scale)
+    play(sites, whole('restart flow cut'), random.Random(SEED))
+    slow = sites.hub.connect('shop', 'slow')
+    slow.subscribe('+/events/meter', 1)
+    backlogs = {(f'{name}/events/meter', b'%d' % n) for name in EDGES for n in range(EDGE_LIMIT // scale * 3 // 4)}
+    for topic, payload in backlogs:
+        sites.edges[topic.split('/')[0]].publish(topic, payload, HIGH)
+    sites.arrivals()
+    got = set()
+    while messages := arrived(slow):
+        got |= {message[:2] for message in messages}
+    assert (got != backlogs) == loses
+
+
+def test_a_reload_of_the_hub_adds_an_edge(certs):
+    sites = Sites(certs, EDGES[:1])
+    edge = sites.edges['edge-b'] = Place(certs)
+    sites.places.append(edge)
+    sites.connect_edge('edge-b')
+    edge.protect()
+    edge.client.subscribe('+/commands/#', 1)
+    sites.hub.broker.write('mosquitto.conf', f'{brokers.USER_LINE}\n{sites.hub.broker.configuration}')
+    sites.hub.reload()
+    play(sites, whole('flow cut flow cut'), random.Random(SEED))
+    assert sites.arrivals() == sites.due
+
+
+def test_only_the_log_of_the_hub_explains_a_wrong_local_username(certs):
+    sites = Sites(certs, EDGES[:1])
+    hub, edge = sites.places
+    hub.broker.configuration = hub.broker.configuration.replace('local_username edge-a', 'local_username edge-b')
+    hub.restart()
+    edge.publish('edge-a/events/door', b'denied', HIGH)
+    pass_time_until(sites.places, lambda: 'rule "edges keep to their topics" denied' in hub.broker.log())
+    assert sites.link_states()[0] == b'1' and 'denied' not in edge.broker.log()
+
+
+def test_a_certificate_for_a_host_name_does_not_match_an_ip_address(tmp_path):
+    subprocess.run(
+        CERTIFICATE.replace('IP:127.0.0.1', 'DNS:localhost'), shell=True, cwd=tmp_path, check=True, capture_output=True
+    )
+    hub, edge = Place(tmp_path), Place(tmp_path)
+    hub.run(manual.example('sites-hub-login'))
+    hub.restart()
+    edge.add_bridge(manual.example('sites-edge'), Link(hub.port))
+    edge.restart()
+    pass_time_until([hub, edge], lambda: 'certificate verify failed' in edge.broker.log())
+    edge.broker.configuration = edge.broker.configuration.replace('address 127.0.0.1', 'address localhost')
+    edge.restart()
+    pass_time_until([hub, edge], lambda: ' as edge-a ' in hub.broker.log())
 
 
 def test_the_session_of_a_removed_edge_is_ended(certs):
