@@ -7,12 +7,23 @@ import shlex
 import manual
 import mqtt
 import pytest
-from fleet import CAMPAIGN, CANCEL, CONTROL, FILTER, PUBLISH, SYNC, ZONE, ZONE_AND_PERCENTAGE, Fleet, names
+from fleet import (
+    ALL_CONDITIONS,
+    CAMPAIGN,
+    CANCEL,
+    CONTROL,
+    FILTER,
+    PUBLISH,
+    ROWS,
+    SYNC,
+    UP_TO_THE_AUDIENCE,
+    ZONE,
+    ZONE_AND_PERCENTAGE,
+    Fleet,
+    names,
+)
 from production import arrived
 
-UP_TO_THE_AUDIENCE = FILTER[: FILTER.index('.models')]
-ROWS = [manual.code_spans(row) for row in manual.example('fleet-audiences').splitlines()[2:]]
-ALL_CONDITIONS = UP_TO_THE_AUDIENCE + ' AND '.join(condition for _, condition in ROWS)
 RETAIN_HANDLING_1 = 0x10
 
 

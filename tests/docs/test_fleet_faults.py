@@ -14,13 +14,14 @@ import mqtt
 import pytest
 from cases import skip_without, to_close
 from connection import PATIENCE_S, Connection
-from fleet import CAMPAIGN, FILTER, SYNC, ZONE, Fleet
+from fleet import ALL_CONDITIONS, CAMPAIGN, FILTER, SYNC, ZONE, Fleet
 from production import PASSWORD, arrived
 from relay import Relay
 from seed import IS_LONG, SEED
 from stage import ROOT
 
 MODULES = ROOT / '.deps/mqttjs/node_modules'
+ROLLBACK = manual.example('fleet-rollback')
 COMMANDS = 'down/acme/cmd/all'
 N_COMMANDS = 300  # far more than the 20 that the broker sends at once
 new_values = (b'%d' % number for number in itertools.count())
@@ -113,6 +114,8 @@ class Device:
 
 
 class WithQueue(Device):
+    """Its library tells it which messages came before the SUBACK, so it needs no first message on its sync topic."""
+
     clean_start = False
 
     def subscribe(self):
@@ -122,7 +125,7 @@ class WithQueue(Device):
 
 
 class WithQueueAndTwoSyncs(Device):
-    """Its library does not tell it which messages came before the SUBACK."""
+    """The page's way, which works in every library."""
 
     clean_start = False
 
@@ -199,6 +202,7 @@ class Backend(Fleet):
 
     def judge(self, device):
         due = self.due(device)
+        device.await_sync()  # confirms the link
         assert device.act() == due, device.name
         device.sleep()
 
@@ -341,13 +345,62 @@ def test_a_rollback_reaches_only_updated_devices_even_one_that_was_still_install
     for device in updated, holding:
         device.wake()
     backend.cancel(1)
-    backend.publish(backend.topic(1), json.dumps(json.loads(CAMPAIGN) | {'revision': 2, 'min': 21000, 'max': 21000}))
+    backend.publish(backend.topic(1), ROLLBACK)
     installing.version = '21000'
     for device in installing, asleep:
         device.wake()
     for device in devices:
         device.read_all()
     assert [device.act() for device in devices] == [{backend.topic(1): 2}] * 2 + [{}] * 2
+
+
+def test_a_rollback_reaches_the_updated_devices_that_a_narrowed_campaign_has_left_out():
+    backend = Backend(ALL_CONDITIONS, kinds=[])
+    changes = {
+        'inside': ('', ''),
+        'model': ('m1', 'm2'),
+        'area': ('52.4', '10'),
+        'percentage': ('37', '80'),
+        'other_model': ('m1', 'm3'),
+        'older': ('21000', '20000'),
+        'newer': ('21000', '21100'),
+    }
+    updated = ALL_CONDITIONS.replace('20901', '21000')
+
+    def reached():
+        devices = {name: backend.device(updated.replace(*change), name=name) for name, change in changes.items()}
+        return [name for name, device in devices.items() if arrived(device)]
+
+    narrowed = {'models': ['m1'], 'box': [{'s': 52, 'n': 53, 'w': 4, 'e': 6}], 'pct': 50}
+    backend.publish(backend.topic(1), json.dumps(json.loads(ROLLBACK) | narrowed))
+    assert reached() == ['inside']
+    backend.publish(backend.topic(1), ROLLBACK)
+    assert reached() == ['inside', 'model', 'area', 'percentage']
+
+
+@with_both_audiences
+def test_only_a_device_that_confirms_its_link_notices_a_cancellation_on_a_stalled_link(subscription):
+    """The devices read nothing from the cancellation until they are about to act."""
+    backend = Backend(subscription)
+    trusting = Device(backend, 'trusting', 'm1')
+    backend.offer(1, 1, 'm1', 'm2')
+    for device in *backend.devices, trusting:
+        device.wake()
+    backend.cancel(1)
+    assert trusting.act() == {backend.topic(1): 1}
+    for device in backend.devices:
+        backend.judge(device)
+
+
+@with_both_audiences
+def test_a_saved_cancellation_survives_a_crash(subscription):
+    backend = Backend(subscription)
+    backend.offer_five(0)
+    backend.restart()
+    backend.change_five(0)
+    backend.save()
+    backend.crash()
+    backend.wake_all()
 
 
 @with_both_audiences
