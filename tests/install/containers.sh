@@ -84,7 +84,7 @@ test_image_reads_protobuf_with_a_schema_beside_the_config_file() {
     expect "$(subscribe -V 5 -c -i fleet -t other -C 1)" '{"battery":15,"mode":"DRIVING"}'
 }
 
-# With the image, the volume and the lines that docs/how-to/other-installs.md prints.
+# With the image, the volume and the lines that docs/how-to/docker.md prints.
 test_official_image_loads_the_mounted_file() {
     local file target
     manual_example 'install-image-compose' > compose.yaml

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Seeded histories for docs/reference/client-libraries.md, "When the plugin must guess".
+"""Seeded histories for docs/how-to/prefixes.md, "When the plugin must guess".
 
 Without overlap, each copy gets its prefix. With overlap, it does if the subscriptions have QoS 0 or 1, the client
 acknowledges in order, its queue is never full, queue_qos0_messages is off, and the broker does not crash.

@@ -2,7 +2,7 @@
 """Whether each copy reaches its own callback.
 
 The other checks go by the Subscription Identifier, which the broker keeps with a copy. A client library goes by the topic, so by the
-prefix that the plugin has put there. Both must name the same subscription, unless the plugin has to guess (docs/reference/client-libraries.md).
+prefix that the plugin has put there. Both must name the same subscription, unless the plugin has to guess (docs/how-to/prefixes.md).
 A copy in which they disagree is lost, because Node-RED drops it.
 """
 
