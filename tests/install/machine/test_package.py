@@ -32,7 +32,8 @@ def test_a_filter_survives_a_reload_and_a_reboot(machine):
     add_filter(machine)
 
     _, [conf], [restart], [log] = read_column('install-places', 'Debian')
-    [config_file], [setting, above], [reload] = read_column('config-file-steps', 'Debian')
+    [config_file], [setting, above] = read_column('config-file-steps', 'Debian')
+    [reload], _ = read_column('reload-commands', 'Debian')
     machine.append(config_file, '{}')
     machine.edit(conf, f'^{above} .*', rf'&\n{setting}')
     machine.run(restart)
@@ -106,7 +107,7 @@ def test_with_the_drop_in_the_broker_outlasts_a_busy_port(machine):
     machine.run('sudo systemctl start --no-block mosquitto')
     machine.wait_for('sudo journalctl -u mosquitto | grep "repeated too quickly"')
 
-    machine.run(manual.example('restart-drop-in'))
+    machine.run(manual.examples('restart-drop-in')[0])
     machine.run('sudo systemctl reset-failed mosquitto; sudo systemctl start --no-block mosquitto')
     machine.wait_for('[ $(systemctl show -P NRestarts mosquitto) -gt 5 ]')
     machine.run('sudo systemctl stop busy.socket')
