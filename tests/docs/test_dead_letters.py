@@ -245,7 +245,7 @@ def test_a_message_with_an_empty_property_keeps_its_payload_and_hides_no_other(s
     shop.publish(orders[1])
     assert shop.kept() == orders
     shop.run(manual.example('letters-mend'))
-    printed, selected, _ = (shop.run(each.replace('unread', 'mended')) for each in (PRINT, SELECT, SAVE_PAYLOAD))
+    printed, selected, _ = (shop.run(each.replace('unread', 'repaired')) for each in (PRINT, SELECT, SAVE_PAYLOAD))
     assert printed.startswith(b'null') and orders[1] in printed
     assert [line[:2] for line in selected.splitlines()] == [b'2:']
     assert (shop.folder / 'payload').read_bytes() == orders[0]
