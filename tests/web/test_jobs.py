@@ -236,7 +236,7 @@ def plug_quiet(user: Mouse) -> list[Step]:
 def mean_power(user: Mouse) -> list[Step]:
     user.new_filter()
     user.value('Power=88', 'Power: 88')
-    says('#scopes', 'All like it 2')
+    says('#scopes', 'tele/+/SENSOR 2')
     user.click('[name=scope][value="tele/+/SENSOR"]')
     user.choose('mean')
     return [

@@ -40,7 +40,7 @@ def test_one_renamed_sensor_among_18_stands_out():
     sensors.publish([(f'plant/dev{i}', '{"t":20}' if i == 5 else '{"temp":20}') for i in range(18)] * 2)
     says('#unknown', '2 unknown on plant/dev5. The last one: .temp>25 is unknown: .temp is missing')
     assert 'unreadable' not in browser.text('[data-view=try].columns').lower()
-    says('#messages .branch', '1 unknown 17 of 18 topics would pass')
+    says('#messages .branch', '1 unknown 0 of 18 topics would pass · 17 passed earlier')
     assert texts(SIGNS) == ['–'] * 5 + ['?'] + ['–'] * 12
     check_accessibility()
 

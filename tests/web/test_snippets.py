@@ -375,7 +375,7 @@ def test_only_a_copy_with_the_filter_last_is_replaced():
     assert browser.text('#replaces') == ''
     copy('Python')
     offer('t', '.v>3')
-    says('#replaces', 'would replace t?.v>2, which you copied before. To have both, choose "Prefix".')
+    says('#replaces', 'would replace t?.v>2, which you copied before. To have both, choose "Filter as topic prefix".')
     browser.click('#prefix')
     says('#result', '?.v>3/t')
     assert browser.text('#replaces') == ''

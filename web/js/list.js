@@ -130,7 +130,7 @@ function firstByName(children, n) {
     return first;
 }
 
-/** The message that the tree shows for a topic. @param {string} topic */
+/** The newest message of a topic that the tree can show. @param {string} topic */
 function lastOf(topic) {
     const selected = selection();
     if (selected) return selected.filter((message) => message.topic == topic).at(-1);
@@ -138,29 +138,53 @@ function lastOf(topic) {
     return message && lastAnswered(message);
 }
 
+/**
+ * The card takes a new message only together with the plugin's reasons, and not while a menu is open. Its row waits too.
+ * @param {Message} message
+ */
+const inStepWithCard = (message) => (message.topic == chosen.topic && followsItsTopic() ? chosen : message);
+
 function treeRows() {
     const selected = selection();
-    if (!selected) return branchOf(matchingSearch([...feed.latest.values()]).map(lastAnswered), '', 0);
+    if (!selected)
+        return branchOf(
+            matchingSearch([...feed.latest.values()])
+                .map(lastAnswered)
+                .map(inStepWithCard),
+            '',
+            0,
+        );
     const present = matchingSearch(selected).filter((message) => !feed.isGone(message));
-    return branchOf([...new Map(present.map((message) => [message.topic, message])).values()], '', 0);
+    const last = [...new Map(present.map((message) => [message.topic, message])).values()];
+    return branchOf(present.includes(chosen) ? last.map(inStepWithCard) : last, '', 0);
 }
 
 /** Whether the user has not asked for particular topics. Discovery then stays out of the way. */
 const isBrowsing = () => feed.topic == '#' && input('topic-search').value.trim() == '';
 
 /**
- * "3 of 12 topics would pass", and how many are unknown. A topic whose last message is unknown does not count as
- * arriving, although earlier ones did.
+ * "3 of 12 topics would pass", by the messages in their rows, and what becomes of the others. A closed branch must also
+ * reveal an alarm that is no longer its topic's last message.
  * @param {Message[]} messages the last one of each topic
  * @returns {Element[]}
  */
 function arrivalsAmong(messages) {
     const topics = counted(messages.length, 'topic');
     if (!replay || input('filter').value.trim() == '') return [make('span', topics)];
-    const decided = messages.filter((message) => !replay?.isUnknown(message));
-    const nArriving = decided.filter((message) => replay?.hasArrived(message)).length;
-    const arrivals = make('span', `${count(nArriving)} of ${topics} would pass`);
-    const nUnknown = messages.length - decided.length;
+    const fates = messages.flatMap((message) => replay?.fates.get(message) ?? []);
+    const nWith = (/** @type {(fate: Fate) => unknown} */ test) => fates.filter(test).length;
+    const nPassing = nWith(({state, isUnfiltered}) => state == 'delivered' && !isUnfiltered);
+    const nUnfiltered = nWith(({isUnfiltered}) => isUnfiltered);
+    const nWaiting = nWith(({state}) => state == 'waits');
+    const nEarlier = nWith(({state, unknown, ofTopic}) => state != 'delivered' && !unknown && ofTopic?.arrived);
+    const nUnknown = nWith(({unknown}) => unknown);
+    const summary = joinPresent(' · ', [
+        `${count(nPassing)} of ${topics} would pass`,
+        nUnfiltered > 0 && `${count(nUnfiltered)} not filtered`,
+        nWaiting > 0 && `${count(nWaiting)} ${replay.timer ? 'watched' : 'would wait'}`,
+        nEarlier > 0 && `${count(nEarlier)} passed earlier`,
+    ]);
+    const arrivals = make('span', summary);
     return nUnknown ? [make('span.flag', `${count(nUnknown)} unknown`), arrivals] : [arrivals];
 }
 
@@ -270,7 +294,7 @@ function messageRow(message, name, depth) {
     if (isLate) content.splice(1, 0, ' ', make('span.late', `(${text})`));
     const button = make(
         fate?.state == 'delivered' ? 'button' : 'button.dropped',
-        {type: 'button', 'aria-selected': isTree ? message.topic == chosen.topic && isInFeed() : message == chosen},
+        {type: 'button', 'aria-selected': message == chosen},
         make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
         make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
         nameIn(name, indented),
@@ -320,6 +344,8 @@ $('list-options').oninput = ({target}) => {
     if (target == $('delivered-only')) input('unknown-only').checked = false;
     if (target == $('unknown-only')) input('delivered-only').checked = false;
     $('messages').scrollTop = 0;
+    if (followed() != chosen) choose(followed(), chosenAs);
     resetList();
+    showChosen();
     refreshSoon();
 };

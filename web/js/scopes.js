@@ -62,9 +62,9 @@ function scopesOf(editor, message, field) {
     /** @type {[Scope['name'], string, string][]} */
     const offered = [
         ['only', 'This topic', topic],
-        ['like', 'All like it', patternFor(topic, topics, (other) => isLike(message, seen.latest.get(other)))],
+        ['like', 'Similar topics', patternFor(topic, topics, (other) => isLike(message, seen.latest.get(other)))],
         ['below', 'All below', field ? '' : topic.split('/')[0] + '/#'],
-        ['all', hasName ? 'Any device with this field' : 'All topics', everything],
+        ['all', hasName ? 'Any topic with this field' : 'All topics', everything],
     ];
     const fitting = offered.filter(([, , filter]) => isTopicFilter(filter) && isFor(filter, topic));
     if (!fitting.some(([, , filter]) => filter == present)) fitting.push(['now', 'As now', present]);

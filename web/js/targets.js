@@ -112,7 +112,7 @@ function showReplaced(subscription) {
     $('replaces').hidden = !earlier;
     if (!earlier) return;
     const [problem, advice] = takesTwoFilters(earlier.topic)
-        ? ['On one connection, this would replace ', 'To have both, choose "Prefix".']
+        ? ['On one connection, this would replace ', 'To have both, choose "Filter as topic prefix".']
         : ['One connection cannot have both this and ', 'Use a second connection.'];
     const code = make('code', earlier.isPlain ? earlier.topic : earlier.text);
     show($('replaces'), problem, code, `, which you copied before. ${advice}`);
