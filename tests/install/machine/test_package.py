@@ -107,7 +107,7 @@ def test_with_the_drop_in_the_broker_outlasts_a_busy_port(machine):
     machine.run('sudo systemctl start --no-block mosquitto')
     machine.wait_for('sudo journalctl -u mosquitto | grep "repeated too quickly"')
 
-    machine.run(manual.examples('restart-drop-in')[0])
+    machine.run(manual.example('restart-drop-in'))
     machine.run('sudo systemctl reset-failed mosquitto; sudo systemctl start --no-block mosquitto')
     machine.wait_for('[ $(systemctl show -P NRestarts mosquitto) -gt 5 ]')
     machine.run('sudo systemctl stop busy.socket')
