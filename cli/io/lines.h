@@ -34,6 +34,7 @@ enum { MAX_ROW_BYTES = 16 << 20 };
 
 /* Call `take` for each line of `in` that is not blank. A byte order mark is left out. Lines that `find_end` (NULL: none)
  * joins are taken as one, with the number of the first. A row that has reached MAX_ROW_BYTES gets no further lines.
+ * If the input ends without any line feed, its carriage returns count as line feeds.
  * Returns CLI_OK, the result of `take`, or the code of an error that was reported. */
 enum cli_exit read_rows(FILE *in, row_end_fn *find_end, take_line_fn *take, void *user);
 

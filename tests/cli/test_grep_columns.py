@@ -113,7 +113,7 @@ def test_wrong_flags() -> None:
     check('time,room,t\n1,a,5\ntime,x,y\n2,5,6\n', [*named('time', 'room', 't'), 'changed'], 65, '1,a,5\n', '2 "x"')
     for log in 'a/b 5\n' * 30, '08:00:00,a/b,"{""t"":1}"\n':
         check(log, ['-c', '--topic-column', '2', 'changed'], 65, '', 'need a header')
-    check('time,room,t\r1,a,5\r', ['--topic-column', 'room', 'changed'], 65, '', 'line feed')
+    check('time,room,t\r1,a,5\r\n', ['--topic-column', 'room', 'changed'], 65, '', 'line feed')
     says_once('room,t\nhall,5\na/b,6\ntime,t\n', ['--topic-column', 'x', 'changed'], '1 "room"')
     says_once('a/b 5\n', ['--time-column', 'none', 'changed'], 'need a header')
     for number in '-1', '9' * 30:

@@ -113,10 +113,36 @@ def test_numbers_with_a_comma() -> None:
     for log, number in [
         ('time;topic;payload\n1;a;26,5\n', '26,5'),
         ('time,t,h\n1,"26,5",1\n', '26,5'),
-        ('time;t;h\n1;1.234,5;1\n', '1.234,5'),
+        ('time;topic;payload\n1;a;1.234,5\n', '1.234,5'),
+        ('time;t;h\n1;1,234.5;1\n', '1,234.5'),
+        ('time,t,h\n1,"1.234,5",1\n', '1.234,5'),
+        ('time;topic;t;h\n1;a;52.520,13.405;1\n', '52.520,13.405'),
+        ('time;t;h\n1;52.52,13;1\n', '52.52,13'),
+        ('time,topic,value\n1,a,21,100.5\n', '21,100.5'),
         ('08:00:00;a;26,5\n', '26,5'),
     ]:
         check(log, ['sql:$payload > 25 OR .t > 25'], 1, '', f'"{number}" has a comma')
+
+
+def test_numbers_with_both_marks() -> None:
+    wanted = ['-c', 'sql:.t IN (1031.5, 26.25, -2001031.125) OR $payload IN (1031.5, 26.25, -2001031.125)']
+    for separator, cells in [
+        (';', ['1.031,5', '26,25', '-2.001.031,125']),
+        (',', ['"1,031.5"', '26.25', '"-2,001,031.125"']),
+        ('\t', ['1,031.5', '26.25', '-2,001,031.125']),
+    ]:
+        for header, row in ('time|topic|t|h', '1|a|{}|1'), ('time|topic|value', '1|a|{}'):
+            log = ''.join(line + '\n' for line in [header, *map(row.format, cells)])
+            result = grep(log.replace('|', separator), *wanted)
+            assert (result.status, result.out) == (0, '3\n') and 'has a comma' not in result.err, result
+    check('time;t;h\n1;1.001.031,5;1\n', ['.t>1000'], 0, '1;1.001.031,5;1\n', 'no column as the topic')
+    for function in 'NUMBER', 'NUMBER_COMMA':
+        check('time;topic;t;h\n1;a;1.031,500;1\n', ['-c', f'sql:{function}(.t) = 1031.5'], 0, '1\n', 'as fields')
+
+
+def test_a_number_with_one_mark_keeps_its_reading_beside_one_with_both() -> None:
+    check('time;t;h\n1;1.031,5;1\n2;1.250;1\n', ['.t=1.25'], 0, '2;1.250;1\n', 'the point in "1.250" is not read')
+    check('time,t,h\n1,"1,031.5",1\n2,"1,250",1\n', ['-c', '.t>0'], 0, '1\n', '"1,250" has a comma')
 
 
 def test_json_that_a_spreadsheet_has_changed() -> None:

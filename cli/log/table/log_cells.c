@@ -2,6 +2,7 @@
 #include "cli/log/table/log_cells.h"
 
 #include "filter/base/like.h"
+#include "filter/base/number.h"
 
 static void skip(struct sf_text *text, size_t bytes) {
     text->data += bytes;
@@ -147,4 +148,19 @@ void cell_decode(const struct cell *cell, struct sf_buffer *out) {
         skip(&rest, (size_t)(quote - rest.data) + 2);
     }
     sf_buffer_add(out, rest.data, rest.bytes);
+}
+
+size_t cell_end_of_groups(struct sf_text text, char mark) {
+    const size_t sign = sf_text_starts_with(text, "-"), n = sf_count_digits(text, sign);
+    size_t at = sign + n;
+    while (at < text.bytes && text.data[at] == mark && sf_count_digits(text, at + 1) == 3) {
+        at += strlen(".000");
+    }
+    return n >= 1 && n <= 3 && text.data[sign] != '0' && at > sign + n ? at : 0;
+}
+
+bool cell_has_both_marks(struct sf_text text, char decimal) {
+    const size_t end = cell_end_of_groups(text, decimal == ',' ? '.' : ',');
+    return end > 0 && end + 1 < text.bytes && text.data[end] == decimal &&
+           end + 1 + sf_count_digits(text, end + 1) == text.bytes;
 }
