@@ -431,6 +431,15 @@ def test_rules_and_default_filters():
     assert 'oil_temp' in str(site.control('testRules', access='write', topic='t/1', rules=[rule])['notes'])
 
 
+def test_a_warning_about_a_schema_is_no_problem():
+    """This rule is right: it has the old and the new name of a field."""
+    rule = {'name': 'private', 'topic': 't/#', 'read': '.sub IS NULL AND .renamed IS NULL'}
+    site = Site('plugin_opt_sys_interval 1\n', rules=[rule])
+    assert 'has no field renamed' in site.reload()
+    site.pass_time(2000)
+    assert [message.payload for message in site.connect(SYS + 'problems').messages()] == [b'0']
+
+
 def test_a_default_filter_that_is_wider_than_the_entry():
     site = Site('plugin_opt_notes messages', subscriptions=[{'name': 'd', 'topic': '#', 'filter': '.cuont>1'}])
     assert 'cuont' not in site.new_log()
