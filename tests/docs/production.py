@@ -60,7 +60,7 @@ class Site:
             if part in actions:
                 actions[part]()
             elif part:
-                output += self.run_in_shell(part, address)
+                output += self.run_in_shell(part.rstrip().removesuffix('&&') + '\n', address)
         return output
 
     def start_shell(self, commands, address=''):

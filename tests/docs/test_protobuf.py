@@ -105,6 +105,29 @@ class Fleet:
         assert 'formats changed' in log
         return log
 
+    def change(self, schema, edit=lambda settings: settings):
+        """Follows "Change the schema". Returns whether the broker was reloaded, and what the commands print."""
+        (self.home / 'fleet.proto').write_text(schema)
+        self.run(manual.example('protobuf-compile'))
+        copy, check_and_install = (
+            block.replace('sudo ', '')
+            .replace('/var/lib/mosquitto', '../config')
+            .replace('subscription-filter-', '')
+            .replace('systemctl reload mosquitto', f'kill -HUP {self.broker.process.pid}')
+            for block in manual.examples('protobuf-change')
+        )
+        self.run(copy)
+        settings = self.home / 'settings.json'
+        settings.write_text(edit(settings.read_text()))
+        self.new_log()
+        output = self.shell(check_and_install).communicate(timeout=PATIENCE_S)[0]
+        return 'in force' in self.new_log(), output
+
+    def set_rules(self, rules, topic='fleet/+/up'):
+        """They apply from the next reload."""
+        formats = manual.example('protobuf-formats').replace('fleet/+/up', topic)
+        self.broker.write('config/settings.json', json.dumps(json.loads(formats) | {'rules': rules}))
+
     def encode(self, encoder, *reports):
         done = subprocess.run(
             ENCODERS[encoder],
@@ -239,3 +262,72 @@ def test_the_rule():
     fleet.publish(bad, bad + good, good[:-1], good)
     assert arrived(reader) == [good]
     assert fleet.run('mosquitto_filter rules ../config/settings.json') == ['valid, 1 rule']
+
+
+# ---- rules that must not open ----
+
+WITHOUT_DRIVER = f(1, 15)
+WITH_DRIVER = WITHOUT_DRIVER + f(4, f(1, b'Ann'))
+IS_NULL = {'name': 'private', 'topic': 'fleet/+/up', 'read': '.driver IS NULL'}
+
+
+def schema_with(fields):
+    start = manual.example('protobuf-schema').rstrip().removesuffix('}')
+    return start + fields + '} message Driver { string name = 1; }'
+
+
+def delivered(fleet, reader, *payloads):
+    fleet.publish(*payloads)
+    return arrived(reader)
+
+
+def test_the_check_stops_a_rename_that_would_open_a_rule():
+    fleet = Fleet()
+    fleet.set_rules([IS_NULL])
+    fleet.install(schema_with('Driver driver = 4;'))
+    is_reloaded, output = fleet.change(schema_with('Driver crew = 4;'))
+    assert not is_reloaded and 'fleet.Report has no field driver' in output
+    fleet.restart()
+    reader = fleet.connect('reader', 'fleet/#')
+    assert delivered(fleet, reader, WITH_DRIVER, WITHOUT_DRIVER) == [WITHOUT_DRIVER]
+
+    is_reloaded, output = fleet.change(schema_with('Driver crew = 4;'), lambda text: text.replace('.driver', '.crew'))
+    assert is_reloaded and output == 'valid, 1 rule\n'
+    assert delivered(fleet, reader, WITH_DRIVER, WITHOUT_DRIVER) == [WITHOUT_DRIVER]
+
+
+def test_a_wider_rule_must_be_checked_by_hand():
+    fleet = Fleet()
+    fleet.set_rules([IS_NULL | {'topic': 'fleet/#'}])
+    assert fleet.change(schema_with('Driver crew = 4;')) == (True, 'valid, 1 rule\n')
+    assert (
+        'no field driver'
+        in fleet.run("mosquitto_filter check --format fleet.desc:fleet.Report 'sql:.driver IS NULL'")[1]
+    )
+
+
+def test_the_form_that_fails_closed():
+    fleet = Fleet()
+    rules = json.loads(manual.example('rule-protobuf'))['rules']
+    schema = schema_with(manual.example('rule-protobuf-field'))
+    reader = fleet.connect('reader', 'fleet/#')
+    messages = WITH_DRIVER, WITH_DRIVER + f(4, b''), WITHOUT_DRIVER
+    fleet.set_rules(rules)
+    assert fleet.change(schema) == (True, 'valid, 1 rule\n')
+    assert delivered(fleet, reader, *messages) == [WITHOUT_DRIVER]
+    fleet.install(schema.replace('driver', 'crew'))
+    assert delivered(fleet, reader, *messages) == []
+    fleet.set_rules(rules, 'flet/+/up')
+    fleet.install(schema)
+    assert delivered(fleet, reader, *messages) == []
+
+
+def test_unknown_fields_and_a_second_member_of_a_oneof_pass_a_read_rule():
+    fleet = Fleet()
+    reader = fleet.connect('reader', 'fleet/#')
+    schema = schema_with('oneof who { Driver driver = 4; bool anonymous = 5; }')
+    unknown, both = WITHOUT_DRIVER + f(9, b'licence'), WITH_DRIVER + f(5, 1)
+    for parts, wanted in ({}, [unknown, both]), ({'write': '.driver IS NULL OR .battery >= 0'}, [unknown]):
+        fleet.set_rules([IS_NULL | parts])
+        assert fleet.change(schema)[0]
+        assert delivered(fleet, reader, unknown, both) == wanted

@@ -72,3 +72,23 @@ def test_a_new_read_rule_disconnects_a_returning_client_once():
             device.read()
     assert device.inbox == []
     assert [message.payload for message in broker.add_client('device', window=1).messages()] == [b'public']
+
+
+def test_a_long_rule_can_be_split_as_its_error_says():
+    customers = [f'c{number}' for number in range(120)]
+    whole = ' OR '.join(f"(.customer = '{name}' AND $username LIKE '{name}-%')" for name in customers)
+    broker = PluginBroker('plugin_opt_max_expression_bytes 65535\n', {})
+    broker.stop()
+    broker.write_config(rule(read=whole))
+    assert not broker.try_start()
+    assert 'no setting allows more than 4096' in broker.log() and 'a rule can be split at AND' in broker.log()
+    assert 'max_expression_bytes' not in broker.log()
+
+    known, first, _ = json.loads(manual.example('rule-split'))['rules']
+    rules = [known | {'read': known['read'].replace("'a', 'b'", ', '.join(map(repr, customers)))}]
+    rules += [first | {'name': name, 'read': first['read'].replace("'a", f"'{name}")} for name in customers]
+    broker.write_config({'rules': rules})
+    broker.start()
+    reader = broker.add_client('reader', 'vehicles/#', user='c7-app')
+    broker.publisher.publish('vehicles/1', b'{"customer":"c70"}', b'{"customer":"new"}', b'{}', b'{"customer":"c7"}')
+    assert [message.payload for message in reader.messages()] == [b'{"customer":"c7"}']
