@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from broker import CONTROL, Broker, Client
-from page import browser, check_accessibility, open_page, says, start
+from page import browser, check_accessibility, open_page, says, start, texts
 from webdriver import ENTER
 
 pytestmark = pytest.mark.usefixtures('console')
@@ -77,6 +77,29 @@ def test_off_and_on_until_a_restart() -> None:
     assert offered() == []
     broker.start()
     assert delivered(broker) == [HIGH]
+
+
+def test_a_bypass_does_not_hide_that_a_filter_has_never_matched() -> None:
+    def check_shares() -> None:
+        assert texts('#filters td.whole') == ['never matched', '50 %', 'not tried yet']
+
+    broker = start()
+    client = Client(broker)
+    client.subscribe('lamp?.state=on')
+    client.subscribe('t?.v>5')
+    client.subscribe('quiet?.v>5')
+    client.publish([('lamp', '{"state":"ON"}')] * 2 + [HIGH, LOW])
+    open_clients(broker)
+    switch('off')
+    client.publish([('lamp', '{"state":"ON"}'), LOW, ('quiet', '{"v":1}')] * 7)
+    browser.wait('all("#filters tr").filter(row => row.textContent.includes("7 in a bypass")).length == 3')
+    assert texts('#filters .bypassed') == ['bypassed'] * 3
+    check_shares()
+    check_accessibility()
+    save_picture('bypass')
+    switch('on')
+    browser.wait('!document.querySelector("#filters .bypassed")')
+    check_shares()
 
 
 def test_the_config_file_keeps_the_switch() -> None:
