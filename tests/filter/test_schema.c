@@ -207,6 +207,30 @@ static void test_names_leave_with_the_last_filter_that_reads_them(void) {
     sf_filter_unref(none);
 }
 
+/* These names have the same length and first byte, which is all that the quick lookup tells apart. */
+static void test_similar_names_come_and_go(void) {
+    static const char *const texts[] = {"abc=1", "abd=1", "axc=1"};
+    struct sf_filter *filters[N_ROWS(texts)] = {0};
+    open_schema();
+    for (size_t step = 0; step < 2 * N_ROWS(texts); step++) {
+        const size_t changed = step % N_ROWS(texts);
+        sf_filter_unref(filters[changed]);
+        filters[changed] = step == changed ? compile(texts[changed]) : NULL;
+        for (size_t sent = 0; sent < N_ROWS(texts); sent++) {
+            struct sf_message *message = sf_message_new(schema);
+            REQUIRE(message != NULL && sf_message_reset(message) == SF_OK, "%s", "memory");
+            const bool is_read = sf_message_add(message, texts[sent], strlen("abc"), "1", 1);
+            CHECK(is_read == (filters[sent] != NULL), "step %zu: %s", step, texts[sent]);
+            for (size_t i = 0; i < N_ROWS(texts); i++) {
+                CHECK(filters[i] == NULL ||
+                          (sf_eval(filters[i], message) == SF_TRUE) == (i == sent),
+                      "step %zu: %s for the message %s", step, texts[i], texts[sent]);
+            }
+            sf_message_free(message);
+        }
+    }
+}
+
 static void test_a_refused_filter_leaves_no_trace(void) {
     static const char *const rows[] = {
         "x=1&y=2&z",
@@ -555,6 +579,7 @@ int main(int argc, char **argv) {
         TEST(test_options_that_change_the_meaning_separate_filters),
         TEST(test_references_keep_a_filter),
         TEST(test_names_leave_with_the_last_filter_that_reads_them),
+        TEST(test_similar_names_come_and_go),
         TEST(test_a_refused_filter_leaves_no_trace),
         TEST(test_ids_are_small_and_used_again),
         TEST(test_many_filters_come_and_go),
