@@ -6,6 +6,9 @@
  *
  * Memory is bounded, and so is what one client can cause: 20 of the 100 notes in each list, 10 of the 100 lines that the
  * log gets in ten seconds. The log gets the same note only once. NOTE_ALWAYS is for notes that the operator has caused.
+ *
+ * Correct clients can cause many *minor* notes, which must not displace the others. So minor notes have their own count
+ * of lines, and in a full list they keep only a fifth of the places.
  */
 #ifndef PLUGIN_NOTE_QUEUE_H
 #define PLUGIN_NOTE_QUEUE_H
@@ -25,6 +28,7 @@ enum note_audience {
     NOTE_ALWAYS = 8, /* with NOTE_FOR_OPERATOR: it is logged beyond the limits, and again. The caller bounds these */
 
     NOTE_UNREADABLE = 16, /* with NOTE_FOR_OPERATOR: a message could not be read, so the filter may be right */
+    NOTE_MINOR = 32,
 };
 
 struct note {
@@ -32,6 +36,7 @@ struct note {
     bool is_sent;             /* to the log */
     bool is_urgent;           /* NOTE_URGENT */
     bool is_unreadable;       /* NOTE_UNREADABLE */
+    bool is_minor;            /* NOTE_MINOR */
     char *client;             /* in `texts`, like those below */
     char *subscription;       /* topic?expression; a long one is cut */
     char *text;               /* without control characters */
@@ -45,19 +50,25 @@ struct note_list {
     uint8_t n_made_of[NOTES_CLIENTS]; /* since the last TICK, by the hash of the client's identifier */
 };
 
+/* Lines in the log since note_queue.since_s. */
+struct note_lines {
+    unsigned n;
+    uint8_t n_of[NOTES_CLIENTS]; /* by the hash of the client's identifier */
+};
+
 struct note_queue {
-    bool is_off;                     /* plugin_opt_notes none */
-    bool is_sending;                 /* drop new notes: log lines are messages too, and could cause more */
-    bool publish;                    /* clients get their notes on $SYS */
-    uint64_t count;                  /* of the operator's notes, since the start or the last resetStats */
-    struct note_list kept;           /* for the operator */
-    struct note_list for_clients;    /* until the next TICK */
-    struct note *for_log;            /* those with NOTE_ALWAYS, until the next TICK */
-    uint32_t logged[NOTES_LOGGED];   /* hashes of notes that the log has; new ones replace old ones */
-    time_t since_s;                  /* when the counts of lines began */
-    unsigned lines;                  /* in the log since then */
-    uint8_t lines_of[NOTES_CLIENTS]; /* the same by client, by the hash of its identifier */
-    bool has_urgent_line;            /* among them */
+    bool is_off;                   /* plugin_opt_notes none */
+    bool is_sending;               /* drop new notes: log lines are messages too, and could cause more */
+    bool publish;                  /* clients get their notes on $SYS */
+    uint64_t count;                /* of the operator's notes, since the start or the last resetStats */
+    struct note_list kept;         /* for the operator */
+    struct note_list for_clients;  /* until the next TICK */
+    struct note *for_log;          /* those with NOTE_ALWAYS, until the next TICK */
+    uint32_t logged[NOTES_LOGGED]; /* hashes of notes that the log has; new ones replace old ones */
+    time_t since_s;                /* when the counts of lines began */
+    struct note_lines lines;       /* of notes that are not minor */
+    struct note_lines minor_lines;
+    bool has_urgent_line; /* among them */
 };
 
 /* Free everything. */
