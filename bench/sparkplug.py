@@ -12,7 +12,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 
 from cluster import text
-from lib.rig import PUBLISH, CountedMosquitto, message, prepare, with_length
+from lib.rig import PUBLISH, CountedMosquitto, message, prepare, publication, with_length
 
 LIMIT = 2.2
 FORMATS = {'formats': [{'topic': 'spBv1.0/#', 'format': 'sparkplug'}]}
@@ -27,14 +27,18 @@ def metrics(seq: int) -> dict[str, float]:
     )
 
 
-def field(number: int, value: float | bytes) -> bytes:
-    """Protobuf, for field numbers below 16."""
-    if isinstance(value, bytes):
-        return bytes([number << 3 | 2]) + with_length(value)
-    if isinstance(value, float):
-        return struct.pack('<Bf', number << 3 | 5, value)
+def varint(value: int) -> bytes:
     *lower, highest = [value >> shift & 127 for shift in range(0, value.bit_length() or 1, 7)]
-    return bytes([number << 3, *(bits | 128 for bits in lower), highest])
+    return bytes([*(bits | 128 for bits in lower), highest])
+
+
+def field(number: int, value: float | bytes) -> bytes:
+    """Protobuf."""
+    if isinstance(value, bytes):
+        return varint(number << 3 | 2) + with_length(value)
+    if isinstance(value, float):
+        return varint(number << 3 | 5) + struct.pack('<f', value)
+    return varint(number << 3) + varint(value)
 
 
 def as_sparkplug(seq: int, verb: str = 'DDATA', n_bad: int = 0) -> bytes:
@@ -94,6 +98,19 @@ LOADS = {
     'json-unread': Load(False, readers=0),
     'sparkplug-unread': Load(True, FORMATS, readers=0),
 }
+
+
+def count_templates(mosquitto: str, plugin: str) -> float:
+    """For budget.py: instructions for a message with 50 historical templates of five members, all of good quality."""
+    members = b''.join(field(2, field(1, b'm%d' % i) + field(4, TYPES[int]) + field(10, 0)) for i in range(5))
+    historical_template = field(4, 19) + field(3, 5) + field(5, True) + field(18, members)
+    history = b''.join(field(2, field(1, b'U%d' % i) + historical_template) for i in range(50))
+    messages = [publication('spBv1.0/g/NDATA/n', history + field(3, seq)) for seq in range(60)]
+    with ExitStack() as stack:
+        broker = CountedMosquitto(stack, [mosquitto], plugin, [['spBv1.0/%23?.metrics.X>5']], FORMATS)
+        broker.publish(messages)
+        instructions = broker.publish(messages)
+    return instructions
 
 
 def main() -> int:

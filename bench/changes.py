@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What it costs if a map replaces its filter again and again. budget.py limits the instructions.
+
+counted    instructions of the whole broker for one change, without and with 1,000 retained positions
+disk       bytes that the broker writes for ten changes a second
+"""
+
+import argparse
+import os
+import re
+import time
+from contextlib import ExitStack
+from pathlib import Path
+
+from lib.rig import CountedMosquitto, Mosquitto, StoppedClocks, message, prepare, prepare_counting
+
+SETTINGS = ['persistence true', 'plugin_opt_retained filter']
+CHANGES_PER_S = 10
+DAY_S = 86400
+
+
+def area(step: int) -> str:
+    """The subscription of a map that has been panned this many times. No retained position is inside."""
+    lat, lon = 48 + step / 1000, 11 + step / 1000
+    return f'fleet/+/pos?lat>={lat:.4f}&lat<{lat + 1:.4f}&lon>={lon:.4f}&lon<{lon + 1:.4f}'
+
+
+def count_change(mosquitto: str, plugin: str, n_retained: int, n: int) -> float:
+    with ExitStack() as stack:
+        command = [os.path.abspath(mosquitto)]
+        broker = CountedMosquitto(stack, command, plugin, settings=SETTINGS, launcher=StoppedClocks(stack).launcher)
+        position = [('lat', '40.5'), ('lon', '11.5')]
+        for i in range(n_retained):
+            broker.publisher.socket.sendall(message(f'fleet/{i}/pos', {'speed': 50}, position, retain=True))
+        broker.publisher.sync()
+        client = broker.connect('map', persistent=True)
+        for first in 0, n:  # the first changes also get notes
+            start = broker.cpu_us()
+            for step in range(first, first + n):
+                client.subscribe([area(step)])
+        instructions = (broker.cpu_us() - start) / n
+    return instructions
+
+
+def count(mosquitto: str, plugin: str) -> dict[str, float]:
+    """For budget.py."""
+    return {
+        'change/alone': count_change(mosquitto, plugin, n_retained=0, n=200),
+        'change/retained': count_change(mosquitto, plugin, n_retained=1000, n=10),
+    }
+
+
+def counted(arguments: argparse.Namespace) -> None:
+    prepare_counting()
+    for name, instructions in count(arguments.mosquitto, arguments.plugin).items():
+        print(f'{name:16} {instructions:9.0f} instructions')
+
+
+def written_bytes(broker: Mosquitto) -> int:
+    """What the kernel sends to the disk for the broker. That is whole pages, and nothing on a tmpfs."""
+    counters = Path(f'/proc/{broker.processes[0].pid}/io').read_text()
+    return int(re.findall(r'^write_bytes: (\d+)', counters, re.MULTILINE)[0])
+
+
+def disk(arguments: argparse.Namespace) -> None:
+    n = 3 if arguments.smoke else 300
+    with ExitStack() as stack:
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, settings=SETTINGS)
+        client = broker.connect('map', [area(0)], persistent=True)
+        start = written_bytes(broker)
+        for step in range(1, n + 1):
+            client.subscribe([area(step)])
+            time.sleep(1 / CHANGES_PER_S)
+        per_s = (written_bytes(broker) - start) / n * CHANGES_PER_S
+    print(f'the disk gets {per_s / 1e3:.1f} kB a second, or {per_s * DAY_S / 1e9:.2f} GB a day')
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (counted, disk)}
+    arguments = prepare(__doc__, list(parts))
+    for name in arguments.names:
+        parts[name](arguments)
+
+
+if __name__ == '__main__':
+    main()
