@@ -51,6 +51,12 @@ def test_no_note_after_a_match_or_beside_another_obstacle():
         assert notes_of_both(site, expression, messages) == ([], []), expression
 
 
+def test_the_note_hides_no_other():
+    messages = [{'unit': 'M', 'v': 1}, {'unit': 'm', 'log': '{"a":1}'}]
+    notes = grep("sql:.unit = 'm' AND (.v = 1 OR .log.a = 1)", messages)[1]
+    assert any('.log is a string' in note for note in notes), notes
+
+
 def test_the_client_is_not_told_the_value():
     broker = PluginBroker('plugin_opt_notes messages')
     reader = broker.add_client('me', '$SYS/broker/subscription-filter/+/me', 't?.state=on')
