@@ -41,6 +41,18 @@ int mosquitto_callback_register(mosquitto_plugin_id_t *id, int event,
     return MOSQ_ERR_SUCCESS;
 }
 
+int mosquitto_callback_unregister(mosquitto_plugin_id_t *id, int event,
+                                  MOSQ_FUNC_generic_callback function, const void *event_data) {
+    (void)id, (void)event_data;
+    for (size_t i = 0; i < n_callbacks; i++) {
+        if (callbacks[i].event == event && callbacks[i].function == function) {
+            memmove(&callbacks[i], &callbacks[i + 1], (--n_callbacks - i) * sizeof callbacks[0]);
+            return MOSQ_ERR_SUCCESS;
+        }
+    }
+    return MOSQ_ERR_NOT_FOUND;
+}
+
 int broker_call(int event, void *event_data) {
     int rc = MOSQ_ERR_PLUGIN_IGNORE;
     for (size_t i = 0; i < n_callbacks; i++) {
