@@ -12,7 +12,7 @@
 struct message_key {
     uint64_t message;      /* the number of the message that `key` was read from */
     uint64_t falsifies;    /* equals `message` if a filter is false when its guard excludes `key`; otherwise 0 */
-    uint8_t unknown_cause; /* why such a filter is unknown instead (slips_watch.h); 0: it is not */
+    uint8_t unknown_cause; /* why such a filter is unknown instead (watch.h); 0: it is not */
     struct sf_key key;
 };
 

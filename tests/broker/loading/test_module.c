@@ -43,6 +43,11 @@ int mosquitto_callback_register(mosquitto_plugin_id_t *identifier, int event,
     return MOSQ_ERR_SUCCESS;
 }
 
+int mosquitto_callback_unregister(mosquitto_plugin_id_t *identifier, int event,
+                                  MOSQ_FUNC_generic_callback callback, const void *event_data) {
+    return mosquitto_callback_register(identifier, event, callback, event_data, NULL);
+}
+
 int mosquitto_broker_publish_copy(const char *clientid, const char *topic, int payloadlen,
                                   const void *payload, int qos, bool retain,
                                   mosquitto_property *properties) {
