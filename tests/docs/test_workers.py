@@ -268,11 +268,10 @@ def test_a_log_of_bare_payloads_runs_again(site):
 
 
 def test_a_member_that_wants_every_job_survives_a_restart(site):
-    command = STARTS[0].replace('.amount>100', '$qos>=0')
-    site.add_stopped_worker(command)
+    site.add_stopped_worker(ROLL_BACK)
     site.restart()
-    site.publish('any job')
-    Worker(site, command)
+    site.shop.ping(mqtt.publication('orders', b'any job', [('a', 'b')] * 257, qos=1))  # too many for other filters
+    Worker(site, ROLL_BACK)
     site.await_only({'any job\n'})
 
 
