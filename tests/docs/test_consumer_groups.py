@@ -10,6 +10,7 @@ import manual
 import mqtt
 import pytest
 from cases import skip_without
+from connection import PATIENCE_S
 from production import FOR_WORKERS, arrived
 from worker import (
     CATCH_ALL,
@@ -19,6 +20,7 @@ from worker import (
     RERUN,
     STARTS,
     TELLS_IDLE,
+    JavaScript,
     Site,
     Worker,
     replaced,
@@ -129,6 +131,27 @@ def test_two_groups_lose_and_double_nothing_in_a_rollout_a_restart_and_a_rerun(t
         group.stop(name)
     assert shipping.jobs() == billing.jobs() == Counter(due)
     assert Counter(line.strip() for line in site.done.lines if line != 'idle\n') == Counter(due * 2)
+
+
+@pytest.mark.parametrize('stops_first, repeats', [(True, []), (False, ['first\n'])])
+def test_a_restart_repeats_the_current_job_unless_the_worker_stops_first(stops_first, repeats):
+    site, start = Site(), STARTS[0].replace('.amount>100', 'sql:TRUE')
+    gate = "while (!require('fs').existsSync('go')) await new Promise((resolve) => setTimeout(resolve, 10))"
+    program = JavaScript().with_work(f'console.log(job); {gate}', '')
+    worker = Worker(site, start, program)
+    site.publish('first', 'second')
+    site.done.await_line('first')
+    if stops_first:
+        worker.process.terminate()
+        worker.log.await_line('stopping')
+        (site.folder / 'go').touch()
+        assert worker.process.wait(PATIENCE_S) == 0
+    site.restart()
+    (site.folder / 'go').touch()
+    if stops_first:
+        Worker(site, start, program)
+    site.done.await_line('second')
+    assert site.done.lines == ['first\n', *repeats, 'second\n']
 
 
 def save_jobs(site, *jobs):
