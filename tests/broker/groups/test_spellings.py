@@ -101,3 +101,10 @@ def test_true_survives_a_change_of_the_settings(before, after):
     broker.restart()
     broker.publisher.publish('t', b'job', qos=1)
     assert payloads(broker, 'w') == [b'job']
+
+
+def test_true_takes_no_room_from_a_client_with_a_long_identifier():
+    broker = PluginBroker()
+    client = broker.add_client('c' * 30_000, *(f'$share/g/t/{i}?sql:TRUE' for i in range(120)), 'u?.v>5')
+    broker.publisher.publish('u', *MESSAGES, qos=1)
+    assert len(client.messages()) == 1
