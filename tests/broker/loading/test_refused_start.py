@@ -25,10 +25,16 @@ REFUSALS = {
     'broken config_file': (LOAD + 'plugin_opt_config_file broken.json\n', 'broken.json'),
     'state file': (LOAD + 'plugin_opt_state_file damaged.jsonl\n', 'damaged.jsonl'),
     'twice': (LOAD + LOAD, 'loaded twice'),
-    'second': ('global_plugin {plugins}/mosquitto_acl_file.so\nplugin_opt_acl_file acl\n' + LOAD, 'is loaded before it'),
+    'second': (
+        'global_plugin {plugins}/mosquitto_acl_file.so\nplugin_opt_acl_file acl\n' + LOAD,
+        'is loaded before it',
+    ),
     'rules for a listener': (FOR_LISTENER + 'plugin_opt_config_file rules.json\n', 'rules need'),
     'publisher for a listener': (FOR_LISTENER + 'plugin_opt_publisher true\n', 'plugin_opt_publisher needs'),
-    'with control': (FOR_LISTENER + 'plugin_opt_publisher true\nplugin_opt_control true\n', 'plugin_opt_publisher needs'),
+    'with control': (
+        FOR_LISTENER + 'plugin_opt_publisher true\nplugin_opt_control true\n',
+        'plugin_opt_publisher needs',
+    ),
 }
 
 
