@@ -139,7 +139,8 @@ function lastOf(topic) {
 }
 
 /**
- * The card takes a new message only together with the plugin's reasons, and not while a menu is open. Its row waits too.
+ * The card takes a new message only together with the plugin's reasons, and not while a menu is open.
+ * The card's row waits too.
  * @param {Message} message
  */
 const inStepWithCard = (message) => (message.topic == chosen.topic && followsItsTopic() ? chosen : message);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * requests_steps: the checks and steps of a SUBSCRIBE that features may use to refuse or store an entry. Read requests.h
- * first.
+ * requests_steps: the checks and steps of a SUBSCRIBE that features may use to refuse or store an entry. Read
+ * requests.h first.
  *
  * An *entry* is one string of a SUBSCRIBE or UNSUBSCRIBE, as the client has sent it. `topic` and `text` below are such
  * a string without its filter, but with its $share/<name>/. The broker calls us several times for each entry. In
