@@ -92,7 +92,7 @@ def test_the_operator_sees_the_filter():
     site.go_back()
     assert site.control('listFilters')['filters'][0]['expression'] == 'sql:LATER(.a) > 1'
     answer = site.control('testDelivery', clientid='c', topic='t', payload=MATCH.decode())
-    assert answer['result'] == 'held back' and 'not valid in this version' in str(answer['subscriptions'][0]['notes'])
+    assert answer['result'] == 'held back' and 'not valid now' in str(answer['subscriptions'][0]['notes'])
     site.publisher.publish('t', MATCH, properties=[('k', 'v')] * 257)  # a note parses the filter
     site.wait(1)
 
