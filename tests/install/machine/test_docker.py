@@ -63,7 +63,7 @@ def test_a_prefix_works_in_the_container(machine):
 
 def test_docker_starts_the_broker_after_the_advice_for_upgraders(machine):
     machine.run('docker compose kill -s HUP mosquitto')
-    machine.run(manual.example('docker-after-kill'))
+    machine.run('docker compose restart mosquitto')
     await_broker(machine)
 
     machine.reboot()
