@@ -34,6 +34,18 @@ ACL = manual.example('workers-acl')
 COLLECT_FAILURES = manual.example('workers-failures').strip()
 RETRY_TOPIC = subscriptions_of(RERUN[RERUN.index('mosquitto_pub') :])[0]
 AS_SHOP = replaced(RERUN, '-q 1', '-q 1 -u shop')
+SECOND_SERVICE = {
+    '$share/workers/': '$share/billing/',
+    'retry/workers/orders': 'retry/billing/orders',
+    'failed/orders': 'failed/billing/orders',
+    'failed.tsv': 'billing-failed.tsv',
+    'left.tsv': 'billing-left.tsv',
+    'w1': 'b1',
+    'w2': 'b2',
+    'w3': 'b3',
+    'failures': 'billing-failures',
+    'unwanted': 'billing-unwanted',
+}
 
 
 def rows(name):
@@ -42,10 +54,9 @@ def rows(name):
 
 
 def for_billing(text):
-    """With the names that the page gives to a second service."""
-    for names in rows('workers-second-service'):
-        for first, second in zip(names, names[len(names) // 2 :]):
-            text = text.replace(first, second)
+    """With the names of a second service."""
+    for first, second in SECOND_SERVICE.items():
+        text = text.replace(first, second)
     return text
 
 
@@ -282,8 +293,13 @@ def test_refused_selectors_and_their_replacements():
 def test_the_limits_of_strict_integers():
     site = Site(configuration=FOR_WORKERS.replace('\n\n', '\nplugin_opt_strict_integers true\n\n', 1))
     client = site.connect('consumer')
-    for row in manual.example('rocketmq-strict-integers').splitlines()[2:]:
-        expression, value = manual.code_spans(row)
+    for expression, value, delivered in (
+        ('sql:a > 3', '5.5', 0),
+        ('sql:a > 3.0', '5.5', 1),
+        ('sql:a > 3', '1700000000000', 1),
+        ('a>3', '5.5', 1),
+        ('sql:.a > 3', '5.5', 1),
+    ):
         client.subscribe(f'orders?{expression}', 1)
         send(site, f'{{"a":{value}}}', a=value)
-        assert len(payloads(client)) == row.count('| delivered |'), row
+        assert len(payloads(client)) == delivered, (expression, value)

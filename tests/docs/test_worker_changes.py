@@ -18,7 +18,7 @@ from seed import IS_LONG
 from worker import CATCH_ALL, END_SESSION, PROGRAM, TELLS_IDLE, Site, Worker
 
 SMALL, SMALL_WIDENED, LARGE, LARGE_NARROWED = manual.code_spans(manual.example('workers-divide'))
-[PREFIXED] = manual.code_spans(manual.example('workers-prefix'))
+PREFIXED = '$share/workers/?.amount>100/orders'
 GROUP = '$share/workers/orders'
 AMOUNTS = 50, 150, 500
 

@@ -58,7 +58,7 @@ class Plant(Site):
         self.connect('device', expiry_s=0).ping(b''.join(packets))
 
     def follow_rows(self):
-        output = self.run(f'cd dashboard; {manual.example("dashboard-follow")}')
+        output = self.run('cd dashboard; patch < follow.patch')
         assert b'Hunk' not in output, 'follow.patch no longer fits the example exactly'
 
     def switch(self, enabled):
