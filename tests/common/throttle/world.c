@@ -100,6 +100,7 @@ static struct throttle_message *make_message(const char *topic, const char *payl
     snprintf(json, sizeof json, is_number ? "{\"t\":%s}" : "%s", is_empty ? "" : payload);
     snprintf(own, sizeof own, "%s %s", topic, payload);
     REQUIRE(sf_message_reset(world.message) == SF_OK, "out of memory");
+    sf_message_set_topic(world.message, topic, strlen(topic));
     (void)sf_message_set_payload(world.message, json, strlen(json));
     sf_message_set_payload_bytes(world.message, strlen(json));
     message = (struct throttle_message){
@@ -166,6 +167,9 @@ static void take_event(const char *event) {
         (void)!throttle_end_every(world.throttle, event[1] == 'e');
     } else if (strcmp(event, "!reload") == 0) {
         throttle_forget_values(world.throttle);
+    } else if (strcmp(event, "!acl") == 0) {
+        world.host.per_topic = PER_TOPIC_DEVICE;
+        world.host.has_switched = true;
     } else if (strcmp(event, "!sent") == 0) {
         throttle_sent(world.throttle, key, world.now_ms);
     } else if (strcmp(event, "!mirror") == 0) {

@@ -13,6 +13,7 @@
  *     60 !mirror   the subscriber retains retained messages from now on; !qos0: a broken connection can lose messages
  *     60 !broken   the connection has been dead since this second began
  *     60 !merge    new rules give the subscriber another share group, which learns what the old one knows
+ *     60 !acl      a reload brings an ACL, so topics are no longer joined
  *     60 !end      the operator is about to take the filter away; !stay: not after all
  *
  * What the subscriber gets is written in the same way. */
