@@ -8,6 +8,7 @@ import mqtt
 import pytest
 from connection import NO_LOCAL, RETAIN_AS_PUBLISHED
 from fleet import ONE, Fleet, got
+from plugin_broker import PluginBroker
 from process import STORES
 
 
@@ -369,3 +370,26 @@ def test_the_counts_of_the_broker():
         assert count('shared_subscriptions') == 0
         fleet.send('one')
         assert fleet.publisher.answers[mqtt.PUBACK][2] == 0x10  # no matching subscribers
+
+
+# fmt: off
+BARE_VALUES = [
+    '0', '-0', '0.0', '7', '2.1', '2.10', '85', '85.00', '21.50', '1E5', '100000', '1e999', '9007199254740992',
+    '9007199254740993', '89014103211118510720', '89014103211118510721', '"7"', '"007"', '"85.00"', '"2.10"', '"on"',
+    '"o\\u006e"', '""', '" on"', 'true', '"true"', 'NaN', '-Infinity', '[1]', '{"a":1}', ' 85.0\r\n',
+]
+LITERALS = ['0', '7', '007', '2.10', '85', '21.5', '1E5', '9007199254740992', '89014103211118510720', 'on', 'true', 'NaN']
+# fmt: on
+
+
+@pytest.mark.parametrize('indexed', [[], ['bare']])
+def test_a_bare_value_compares_as_in_a_field(indexed):
+    tests = [sign + literal for literal in LITERALS for sign in ('=', '!=')] + ['>7', '<=2.1']
+    broker = PluginBroker(config={'indexed': indexed})
+    clients = {test: broker.add_client(test, f'bare?$payload{test}', f'field?.f{test}', qos=0) for test in tests}
+    broker.publisher.publish('bare', *(value.encode() for value in BARE_VALUES))
+    broker.publisher.publish('field', *(f'{{"f":{value}}}'.encode() for value in BARE_VALUES))
+    for test, client in clients.items():
+        messages = client.messages()
+        in_field = [message.payload[len('{"f":') : -1] for message in messages if message.topic == 'field']
+        assert in_field and [message.payload for message in messages if message.topic == 'bare'] == in_field, test

@@ -28,6 +28,7 @@ def test_the_log_and_grep_name_the_field_once():
         ('.room!=hall&.state=on', [ON] * 25, STATE),
         ("sql:.room = 'on' OR .state = 'on'", [ON | {'room': 'x'}] * 25, STATE),
         ('$payload=on', ['ON'] * 25, STATE.replace('.state', '$payload')),
+        ('$payload=on', ['"ON"'] * 25, STATE.replace('.state', '$payload')),
         ('state=on', [('1', {'state': 'ON'})] * 25, STATE.replace('.state', 'state')),
     ]:
         wanted = [f'in a message on a/b/c, {note}'], [f'nothing has matched: in one message, {note}']
