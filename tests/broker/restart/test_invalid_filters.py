@@ -1,35 +1,23 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A saved filter that only a later version can compile survives a downgrade, and counts in `problems` meanwhile."""
+"""A saved filter that a new setting refuses is kept, and counts in `problems` meanwhile."""
 
 import re
 
 import pytest
-from plugin_broker import CONTROL, PluginBroker
+from plugin_broker import CONTROL, PLUGIN, PluginBroker
 
-FILTER = 'sql:FLOOR(.a) > 1'
+FILTER = 'sql:.a > 1'
 MATCH = b'{"a":5}'
+NO_PAYLOADS = 'plugin_opt_max_payload_bytes 0\n'
 
 
 class Site(PluginBroker):
-    """The function LATER stands for syntax that this version lacks."""
-
     def __init__(self, config=None):
         super().__init__(CONTROL, config)
 
-    def edit(self, old, new):
-        path = self.folder / 'subscription-filter.jsonl'
-        path.write_text(path.read_text().replace(old, new))
-
-    def restart_with(self, old, new):
-        self.stop()
-        self.edit(old, new)
-        self.start()
-
-    def go_back(self):
-        self.restart_with('FLOOR(', 'LATER(')
-
-    def upgrade(self):
-        self.restart_with('LATER(', 'FLOOR(')
+    def forbid_payloads(self):
+        self.configuration = self.configuration.replace(CONTROL, CONTROL + NO_PAYLOADS)
+        self.restart()
 
     def problems(self):
         return self.control('getStats')['problems']
@@ -37,7 +25,7 @@ class Site(PluginBroker):
     def deliver(self, names):
         """What each of these clients gets of a message that matches, and one that does not."""
         clients = {name: self.add_client(name) for name in names}
-        self.publisher.publish('t', MATCH, b'{"a":0}', qos=1)
+        self.publisher.publish('t', MATCH, b'{"a":-1}', qos=1)
         got = {name: [(m.topic, m.payload) for m in client.messages()] for name, client in clients.items()}
         for client in clients.values():
             client.leave()
@@ -45,28 +33,28 @@ class Site(PluginBroker):
 
 
 @pytest.mark.parametrize('config', [None, {'indexed': ['t']}], ids=['ordinary', 'indexed'])
-def test_filters_work_again_after_the_next_upgrade(config):
+def test_filters_work_again_with_the_former_setting(config):
     entries = {
         'own': [f't?{FILTER}'],
         'options': [f't?get:.a&{FILTER}'],
         'prefix': [f'?{FILTER}/t'],
-        'second': [f'?{FILTER}/t', f'?{FILTER}0/t', '?.a>0/t'],
+        'second': [f'?{FILTER}/t', f'?{FILTER}0/t', '?$payload_bytes=7/t'],
         'value': [f'?get:.a&{FILTER}/t'],
         'member': [f'$share/g/t?{FILTER}'],
         'other': [f'$share/g/t?{FILTER}.5'],
         'named': [f'$share/?{FILTER}/t'],
-        'right': ['t?.a>0'],
+        'right': ['t?$payload_bytes=7'],
     }
     site = Site(config)
     for name, subscriptions in entries.items():
         site.add_client(name, *subscriptions).leave()
     before = site.deliver(entries)
     assert all(before.values()) and site.problems() == 0
-    meanwhile = {name: [] for name in entries} | {'second': [('?.a>0/t', MATCH)], 'right': [('t', MATCH)]}
-    for step in site.go_back, site.restart, lambda: site.restart(crashes=True):
+    meanwhile = {name: [] for name in entries} | {'second': [('?$payload_bytes=7/t', MATCH)], 'right': [('t', MATCH)]}
+    for step in site.forbid_payloads, site.restart, lambda: site.restart(crashes=True):
         step()
         assert (site.deliver(entries), site.problems()) == (meanwhile, 1)
-    site.upgrade()
+    site.switch_to(PLUGIN)
     assert (site.deliver(entries), site.problems()) == (before, 0)
 
 
@@ -74,12 +62,12 @@ def test_filters_work_again_after_the_next_upgrade(config):
 def test_the_problem_ends_with_the_subscription(remedy):
     site = Site()
     site.add_client('c', f't?{FILTER}').leave()
-    site.go_back()
+    site.forbid_payloads()
     assert site.problems() == 1
     if remedy == 'subscribe':
-        site.add_client('c', 't?.a>1')
+        site.add_client('c', 't?a>1')
     elif remedy == 'unsubscribe':
-        site.add_client('c').unsubscribe('t?sql:LATER(.a) > 1')
+        site.add_client('c').unsubscribe(f't?{FILTER}')
     else:
         site.add_client('c', expiry_s=0).leave()
     site.wait(1)
@@ -89,30 +77,18 @@ def test_the_problem_ends_with_the_subscription(remedy):
 def test_the_operator_sees_the_filter():
     site = Site()
     site.add_client('c', f't?{FILTER}').leave()
-    site.go_back()
-    assert site.control('listFilters')['filters'][0]['expression'] == 'sql:LATER(.a) > 1'
+    site.forbid_payloads()
+    assert site.control('listFilters')['filters'][0]['expression'] == FILTER
     answer = site.control('testDelivery', clientid='c', topic='t', payload=MATCH.decode())
     assert answer['result'] == 'held back' and 'not valid now' in str(answer['subscriptions'][0]['notes'])
     site.publisher.publish('t', MATCH, properties=[('k', 'v')] * 257)  # a note parses the filter
     site.wait(1)
 
 
-def text_hash(text):
-    """The line of a watchdog names its filter by this hash, FNV-1a."""
-    result = 2166136261
-    for byte in text.encode() + b'\xff':
-        result = (result ^ byte) * 16777619 % 2**32
-    return result
-
-
 def test_a_lost_watchdog_is_reported():
     site = Site()
     site.add_client('c', f't?silent:1h&{FILTER}').leave()
     site.publisher.publish('t', MATCH, qos=1)
-    (saved,) = site.control('listFilters')['filters']
-    site.stop()
-    site.edit(str(text_hash(saved['expression'])), str(text_hash(saved['expression'].replace('FLOOR(', 'LATER('))))
-    site.edit('FLOOR(', 'LATER(')
-    site.start()
+    site.forbid_payloads()
     assert re.search('1 deferred messages and watchdogs were not restored .*: their filter is not valid', site.log())
     assert site.control('getStats')['alarms']['lostAtStart'] == 1
