@@ -12,6 +12,7 @@ from plugin_broker import PluginBroker
 
 ON, OFF, LOWER = ({'state': state, 'p': 1, 'room': 'HALL'} for state in ('ON', 'OFF', 'on'))
 STATE = ".state is 'ON', and the filter has that in another letter case"
+MANY_ROOMS = ', '.join(f"'room-{i}'" for i in range(200))
 
 
 def notes_of_both(site, expression, messages):
@@ -25,6 +26,7 @@ def test_the_log_and_grep_name_the_field_once():
         ('.state=on', [OFF] * 150 + [ON], STATE),
         ('becomes&.state=on', [ON] * 25, STATE),
         ("sql:.state IN ('on', 'idle') AND .p < 5", [ON] * 25, STATE),
+        (f"sql:.room NOT IN ({MANY_ROOMS}) AND .state = 'on'", [ON] * 25, STATE),
         ('.room!=hall&.state=on', [ON] * 25, STATE),
         ("sql:.room = 'on' OR .state = 'on'", [ON | {'room': 'x'}] * 25, STATE),
         ('$payload=on', ['ON'] * 25, STATE.replace('.state', '$payload')),
