@@ -240,6 +240,35 @@ def test_a_row_does_not_replace_the_header() -> None:
     count('room;t;unit\nhall;5;V\n;low;%\n', ['sql:TRUE'], 2, 'as fields')
 
 
+def test_a_table_of_words_keeps_its_header() -> None:
+    fields = ['--payload-column', 'none']
+    for log in [
+        'room,state\nhall,open\nattic,closed\n',
+        '"room";"state";"remark"\r\n"hall";"open";"left door"\r\n"attic";"closed";"all fine"\r\n',
+        'room,state\n' + 'attic,closed\n' * 30 + 'hall,open\n',
+        'Doors of the shed\nroom,state\nhall,open\nattic,closed\n',
+    ]:
+        n_rows = log.count('open') + log.count('closed')
+        assert grep(log, '-c', *fields, '.state=open').out == '1\n', log
+        assert grep(log, '-c', *fields, 'sql:TRUE').out == f'{n_rows}\n', log
+    for last in 'shed,5', 'shed,\nyard,closed', 'shed,data':
+        log = f'room,state\nhall,open\nattic,closed\n{last}\n'
+        assert grep(log, *fields, '.state=open').out == 'hall,open\n', log
+        assert grep(log, '-c', *fields, 'changed:.room').out == f'{log.count(",") - 1}\n', log
+    count('room,state,t\nhall,open,low\nattic,closed,5\nshed,open,6\n', ['.state=open'], 2, 'as fields')
+
+
+def test_a_field_of_the_filter_does_not_make_a_caption_the_header() -> None:
+    for log, arguments in [
+        ('lamp;state\ndoor;{"state":"open"}\n', ['--separator', ';', '.state=open']),
+        ('fields id,state\ndoor {"state":"open"}\n', ['.state=open']),
+        ('Sorted by,state\ntime,reading\n08:00:00,{"state":"open"}\n', ['.state=open']),
+        ('Sorted by,state,up\nroom,n,state\nhall,1,open\n', ['.state=open']),
+        ('Sorted by,state,up\nroom,n,m\nhall,1,2\n', ['sql:.n = 1 OR .state = 2']),
+    ]:
+        assert grep(log, *arguments).out == log.splitlines(True)[-1], log
+
+
 def test_a_header_replaces_a_caption() -> None:
     for header, first in [
         ('room;unknown;h', 'hall'),

@@ -66,6 +66,9 @@ struct sf_text log_header_title(const struct log_header *header, enum column_rol
 bool log_header_is_path(const struct log_header *header, enum column_role role,
                         struct sf_text path);
 
+/* Whether the filter's condition or options read a field that has one of the titles. */
+bool log_header_has_field_of(const struct log_header *header, const struct sf_filter *filter);
+
 /* Set is_in_filter, once the date and the time have their columns. `filter` may be NULL. */
 void log_header_find_in_filter(struct log_header *header, const struct sf_filter *filter);
 
