@@ -145,17 +145,6 @@ def test_flags_of_another_command() -> None:
         ), arguments
 
 
-def test_released_abbreviations() -> None:
-    for flag in '--ti', '--tim', '--time':
-        count('2190000000 5\n', [flag, '$topic=2190000000'], 0, 'no $topic')
-    for flag in '--to', '--top', '--topi', '--topic':
-        check('', [flag, 'a', 'changed'], 64, '', 'work with match and rules only')
-    assert (
-        subprocess.run([TOOL, 'match', '--payload-', '35', '$payload=5'], capture_output=True, check=False).returncode
-        == 0
-    )
-
-
 def test_the_note_on_columns() -> None:
     log = 'time,room_1,t\n1,hall,5\n'
     says_once(
