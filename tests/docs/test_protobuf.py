@@ -296,6 +296,15 @@ def test_the_check_stops_a_rename_that_would_open_a_rule():
     assert delivered(fleet, reader, WITH_DRIVER, WITHOUT_DRIVER) == [WITHOUT_DRIVER]
 
 
+def test_a_rule_denies_if_the_schema_has_none_of_its_fields():
+    fleet = Fleet()
+    reader = fleet.connect('reader', 'fleet/#')
+    for read, wanted in ('.driver IS NULL', []), ('.driver IS NULL AND .crew IS NULL', [WITHOUT_DRIVER]):
+        fleet.set_rules([IS_NULL | {'read': read}])
+        fleet.install(schema_with('Driver crew = 4;'))
+        assert delivered(fleet, reader, WITH_DRIVER, WITHOUT_DRIVER) == wanted
+
+
 def test_a_wider_rule_must_be_checked_by_hand():
     fleet = Fleet()
     fleet.set_rules([IS_NULL | {'topic': 'fleet/#'}])

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Evaluates a rule for each value of a repeated User Property. A condition without [*] reads only the last value, so
+ * the values take turns in that place. None leaves the message, so a condition with [*] still sees all of them. */
+#include "filter/eval/message.h"
+
+/* Find the different values of a field, beginning with its last one. Returns how many there are, or 0 if there are
+ * more than `most`. */
+static size_t find_values(struct sf_message *message, uint32_t slot, size_t most,
+                          uint32_t *places_out) {
+    size_t n = 0;
+    for (uint32_t at = slot;; at = sf_message_earlier(message, at)) {
+        const struct sf_text text = sf_message_text(message, at);
+        size_t i = 0;
+        while (i < n && !sf_text_equal(text, sf_message_text(message, places_out[i]))) {
+            i++;
+        }
+        if (i == most) {
+            return 0;
+        }
+        if (i == n) {
+            places_out[n++] = at;
+        }
+        if ((message->values[at].state & SF_VALUE_EARLIER) == 0) {
+            return n;
+        }
+    }
+}
+
+/* Replace the text of values[at], which keeps its link to the value before it. */
+static void replace_text(struct sf_message *message, uint32_t at, struct sf_text text) {
+    struct sf_value *value = &message->values[at];
+    sf_value_set_text(value, text, SF_VALUE_TEXT | (value->state & SF_VALUE_EARLIER));
+    message->texts[at] = text.data;
+}
+
+static void make_last(struct sf_message *message, uint32_t slot, uint32_t at) {
+    const struct sf_text last = sf_message_text(message, slot);
+    replace_text(message, slot, sf_message_text(message, at));
+    replace_text(message, at, last);
+    message->repeats.n_reads = 0;
+    message->repeats.is_indexed = false;
+    message->repeats.is_reordered = true;
+    sf_message_forget_functions(message, slot);
+}
+
+/* `most`: how many combinations the values of these slots may have. */
+static bool holds_for_each(const struct sf_filter *rule, const uint32_t *slots,
+                           struct sf_message *message, size_t most) {
+    while (*slots != SF_NO_SLOT && (message->values[*slots].state & SF_VALUE_EARLIER) == 0) {
+        slots++;
+    }
+    if (*slots == SF_NO_SLOT) {
+        return sf_eval(rule, message) == SF_TRUE;
+    }
+    uint32_t places[SF_MAX_COMBINATIONS];
+    const size_t n = find_values(message, *slots, most, places);
+    for (size_t i = 0; i < n; i++) {
+        make_last(message, *slots, places[i]);
+        if (!holds_for_each(rule, slots + 1, message, most / n)) {
+            return false;
+        }
+    }
+    return n > 0;
+}
+
+enum sf_truth sf_eval_each_value(const struct sf_filter *rule, struct sf_message *message,
+                                 const uint32_t *slots) {
+    if (message->n_earlier == 0 || !sf_message_is_bound(message)) {
+        return sf_eval(rule, message);
+    }
+    return holds_for_each(rule, slots, message, SF_MAX_COMBINATIONS) ? SF_TRUE : SF_FALSE;
+}
