@@ -269,36 +269,24 @@ static void test_a_rule_that_needs_plugin_opt_publisher(void) {
     CHECK(broker_log_count(broker, note) == 1, "the advice works");
 }
 
-static void test_a_node_without_a_password(void) {
-    static const char warning[] = "has logged in as a node without a password";
+static void test_a_node_needs_a_checked_login_once_there_are_read_rules(void) {
     struct broker *broker = broker_new(PLUGIN NO_STATE FILE_LINE "plugin_opt_cluster a\n");
-    write_config(broker, "{'rules': [" RULE("r", "t") "]}");
+    write_config(broker, "{'rules': [{'name': 'w', 'topic': 't', 'write': 'TRUE'}]}");
     broker_run(broker);
-    struct client *client = client_open(broker, "client");
-    client_connect(broker,
-                   &(struct client_options){.id = "node.b", .username = "node.b", .password = "p"});
-    write_config(broker, "{}");
-    pass_seconds(broker, client, 1);
-    broker_reload(broker);
-    struct client *node =
-        client_connect(broker, &(struct client_options){.id = "node.c", .username = "node.c"});
-    pass_seconds(broker, client, 1);
-    CHECK(broker_log_count(broker, warning) == 0, "there is no rule to skip");
+    struct client_options options = {.id = "node.b", .username = "node.b", .password = "made up"};
+    struct client *node = client_connect(broker, &options);
 
     write_config(broker, "{'rules': [" RULE("r", "t") "]}");
     broker_reload(broker);
-    pass_seconds(broker, client, 1);
-    pass_seconds(broker, client, 1);
-    CHECK(broker_log_count(broker, warning) == 1 && broker_await_line(broker, warning, "node.c"),
-          "once");
-
-    broker_reload(broker);
-    pass_seconds(broker, client, 1);
-    CHECK(broker_log_count(broker, warning) == 2, "again at SIGHUP");
-    client_disconnect(node);
-    broker_reload(broker);
-    pass_seconds(broker, client, 1);
-    CHECK(broker_log_count(broker, warning) == 2, "the node is gone");
+    CHECK(!client_ping(node), "the node that was connected");
+    for (int i = 0; i < 2; i++) {
+        int code;
+        options.password = i == 0 ? "made up" : NULL;
+        client_try_connect(broker, &options, &code);
+        CHECK(code == 0x87, "login %d: %d", i, code);
+    }
+    CHECK(client_ping(client_open(broker, "client")), "another client");
+    CHECK(broker_log_count(broker, "a node is refused unless") == 1, "the log");
 }
 
 int main(int argc, char **argv) {
@@ -312,7 +300,7 @@ int main(int argc, char **argv) {
         TEST(test_the_line_on_many_rules_is_complete),
         TEST(test_correct_entries_are_not_named),
         TEST(test_a_rule_that_needs_plugin_opt_publisher),
-        TEST(test_a_node_without_a_password),
+        TEST(test_a_node_needs_a_checked_login_once_there_are_read_rules),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

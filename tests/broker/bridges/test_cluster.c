@@ -42,6 +42,7 @@ static void configure(const struct cluster *cluster, size_t i) {
                 text + bytes, sizeof text - (size_t)bytes,
                 "connection %s\naddress 127.0.0.1:%d\nbridge_protocol_version mqttv50\n"
                 "local_clientid cluster.%s\nremote_clientid node.%s\nremote_username node.%s\n"
+                "remote_password secret\n"
                 "cleansession false\nbridge_session_expiry_interval 86400\nnotifications false\n"
                 "restart_timeout 1\ntopic \"%%23?sql:cluster IS NULL\" in 2\n",
                 names[k], port, names[k], names[i], names[i]);
@@ -623,6 +624,7 @@ static void test_reserved_names(void) {
 /* Each node applies the rules to its own clients, not to other nodes. */
 static void test_rules(void) {
     static struct cluster cluster = {
+        .options = OTHER("backend") "plugin_opt_users node.a node.b acme eve -\n",
         .rules = "{\"rules\": [{\"name\": \"tenants\", \"topic\": \"t/#\","
                  " \"read\": \"tenant = $username\", \"write\": \"tenant = $username\"}]}"};
     prepare_cluster(&cluster, 2);

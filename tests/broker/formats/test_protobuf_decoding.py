@@ -2,6 +2,7 @@
 """Protobuf in a broker: filters, rules, delivery options, reloads and bridges. formats/test_protobuf_json.py has the values."""
 
 import json
+import os
 import random
 import struct
 
@@ -442,9 +443,10 @@ def test_a_bridge_is_filtered_by_the_remote_schema():
 
 
 def test_each_node_of_a_cluster_decodes_for_its_own_clients():
-    a, bridge = listening('plugin_opt_cluster a', rules=rule(read='.count < 5'))
+    logins = f'plugin {os.environ["BACKEND_PLUGIN"]}\nplugin_opt_users node.b ann'
+    a, bridge = listening(f'plugin_opt_cluster a\n{logins}', rules=rule(read='.count < 5'))
     a.publish(f(2, 8), retain=True)
-    names = 'local_clientid cluster.a\nremote_clientid node.b\nremote_username node.b\n'
+    names = 'local_clientid cluster.a\nremote_clientid node.b\nremote_username node.b\nremote_password secret\n'
     b = Site(f'plugin_opt_cluster b\n{bridge}{names}topic "%23?sql:cluster IS NULL" in 1', RENAMED)
     value, plain = b.connect('t/1?get:.total&.total>3'), b.connect('t/1')
     assert await_payloads(plain, 1) == [f(2, 8)]
