@@ -42,6 +42,7 @@ def start(stack: ExitStack, arguments: argparse.Namespace, name: str) -> tuple[M
         stack.enter_context(lock)
     settings = [
         'plugin_opt_control true',
+        'plugin_opt_control_users *',
         'upgrade_outgoing_qos ' + ('false' if name in ('ordinary', 'qos-2') else 'true'),
         f'listener {websockets[0]} 127.0.0.1\nprotocol websockets',
         f'listener {http[0]} 127.0.0.1\nprotocol http_api\nhttp_dir {Path(arguments.web or ROOT / "web").resolve()}',

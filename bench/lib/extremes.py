@@ -482,7 +482,12 @@ class RulesRun:
     def __init__(self, stack: ExitStack, arguments: argparse.Namespace, read: str, kind: type[Probed]) -> None:
         self.n_rules, self.n_users = (200, 5) if arguments.smoke else (10000, 300)
         self.rules = [{'name': f'r{i}', 'topic': f'z/{i}/#', 'read': read.format(i)} for i in range(self.n_rules)]
-        self.broker = kind(stack, arguments, config={'rules': self.rules}, settings=['plugin_opt_control true'])
+        self.broker = kind(
+            stack,
+            arguments,
+            config={'rules': self.rules},
+            settings=['plugin_opt_control true', 'plugin_opt_control_users *'],
+        )
         self.broker.share_core()
         self.client = self.broker.connect('user7', [CONTROL + '/response'])
         self.pause_ms = self.grown_mb = 0.0

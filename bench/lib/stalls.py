@@ -158,7 +158,9 @@ class Stall:
 
     def measure(self, arguments: argparse.Namespace, setup: Setup, is_counted: bool) -> Cost:
         with ExitStack() as stack:
-            settings = ['plugin_opt_control true'] * setup.has_plugin + list(self.settings)
+            settings = ['plugin_opt_control true', 'plugin_opt_control_users *'] * setup.has_plugin + list(
+                self.settings
+            )
             broker = (Counting if is_counted else Probed)(
                 stack, arguments, setup.has_plugin, {} if setup.has_plugin else None, settings
             )

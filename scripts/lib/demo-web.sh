@@ -18,6 +18,7 @@ web_configuration() {
 JSON
     cat <<CONF
 plugin_opt_control true
+plugin_opt_control_users *
 plugin_opt_config_file $work/settings.json
 listener $(($1 + 1)) 127.0.0.1
 protocol websockets

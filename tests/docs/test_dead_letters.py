@@ -362,7 +362,7 @@ def test_dynamic_security_needs_a_right_for_the_share_name():
 def test_the_two_rights_that_the_migration_leaves_out():
     rights = manual.code_spans(manual.example('access-migration'))
     jobs = rights[1] + '?.amount>100'
-    shop = Shop('plugin_opt_control true')
+    shop = Shop('plugin_opt_control true\nplugin_opt_control_users *')
     shop.add_user('admin', manual.example('console-acl'))
 
     def answers():

@@ -107,7 +107,7 @@ def test_all_conditions_together_take_the_campaign_but_none_with_a_misspelt_fiel
 
 
 def test_a_dry_run_for_a_sleeping_device_needs_its_session():
-    fleet = Fleet('plugin_opt_control true')
+    fleet = Fleet('plugin_opt_control true\nplugin_opt_control_users *')
     device = fleet.connect('acme', 'd1', clean_start=True)
     for subscription in SYNC, ALL_CONDITIONS:
         device.subscribe(subscription)

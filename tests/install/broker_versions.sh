@@ -280,7 +280,7 @@ test_an_upgrade_keeps_the_settings_and_asks_nothing() {
     for first in 1.17.0 1.18.0; do
         dpkg_here --install $first.deb
         [ $first = 1.17.0 ] || cmp "$root/debian/00-subscription-filter.conf" $settings
-        echo 'plugin_opt_control true' >> $settings
+        printf 'plugin_opt_control true\nplugin_opt_control_users *\n' >> $settings
         cp $settings edited
         dpkg_here --install 1.19.0.deb
         cmp edited $settings

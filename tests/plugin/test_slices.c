@@ -59,6 +59,7 @@ static void stop(void *user) {
 static void start(void) {
     struct mosquitto_opt options[] = {{(char[]){"state_file"}, (char[]){"none"}},
                                       {(char[]){"control"}, (char[]){"true"}},
+                                      {(char[]){"control_users"}, (char[]){"*"}},
                                       {(char[]){"config_file"}, config_path}};
     (void)protobuf(""); /* it keeps one block */
     n_blocks_before = memory.n_living;

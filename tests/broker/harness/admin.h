@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#define CONTROL       "plugin_opt_control true\n"
+#define CONTROL       "plugin_opt_control true\nplugin_opt_control_users *\n"
 #define CONTROL_TOPIC "$CONTROL/subscription-filter/v1"
 
 /* Connect as `id` and subscribe to the answers. */

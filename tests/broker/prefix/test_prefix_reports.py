@@ -12,6 +12,7 @@ CONTROL = '$CONTROL/subscription-filter/v1'
 SYS = '$SYS/broker/subscription-filter/'
 SETTINGS = f'''global_plugin {os.environ["TEST_PLUGIN"]}
 plugin_opt_control true
+plugin_opt_control_users *
 plugin_opt_notes messages
 plugin_opt_sys_interval 1
 plugin_opt_sys_clients reader

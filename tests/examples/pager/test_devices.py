@@ -78,7 +78,7 @@ def other_watchdogs_do_not_count():
 
 
 def only_own_replacements_warn():
-    site = Site('plugin_opt_control true\n', clients='pager,other,pager')
+    site = Site('plugin_opt_control true\nplugin_opt_control_users *\n', clients='pager,other,pager')
     pager = site.subscribe('pager', WATCHDOG)
     site.subscribe('other', 'door?silent:1h', 'door?silent:2h')
     site.expect('OK')
@@ -91,7 +91,7 @@ def only_own_replacements_warn():
 
 
 def only_own_limits_warn():
-    site = Site('plugin_opt_control true\nplugin_opt_max_topics_per_client 3\n')
+    site = Site('plugin_opt_control true\nplugin_opt_control_users *\nplugin_opt_max_topics_per_client 3\n')
     site.subscribe('pager', WATCHDOG)
     site.subscribe('other', 'door/%2B?silent:1h')
     site.send(f'door/{number}' for number in range(5))
@@ -110,7 +110,7 @@ def a_common_limit_that_another_has_filled_warns():
 
 
 def only_own_long_payloads_warn():
-    site = Site('plugin_opt_control true\nplugin_opt_max_payload_bytes 100\n')
+    site = Site('plugin_opt_control true\nplugin_opt_control_users *\nplugin_opt_max_payload_bytes 100\n')
     site.subscribe('other', 'door?becomes&.t>1', 'leak?becomes&.t>1')
     site.subscribe('pager', 'leak?becomes&.t>1')
     site.send(['door'], LONG)

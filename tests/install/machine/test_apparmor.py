@@ -58,7 +58,9 @@ def check_restart(machine):
 def add_console_and_config_file(machine):
     [config_file], [setting, _] = read_column('config-file-steps', 'Debian')
     machine.append(config_file, '{}')
-    machine.append(PLUGIN_CONF, f'{setting}\nplugin_opt_control true\nplugin_opt_sys_interval 1')
+    machine.append(
+        PLUGIN_CONF, f'{setting}\nplugin_opt_control true\nplugin_opt_control_users *\nplugin_opt_sys_interval 1'
+    )
     machine.append(BROKER_CONF, manual.example('console-listeners') + 'listener 1883 127.0.0.1\nallow_anonymous true')
     machine.run(RESTART)
 
