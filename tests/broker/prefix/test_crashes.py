@@ -82,7 +82,7 @@ def test_the_tag_of_a_deferred_copy_is_removed_even_without_the_state_file():
         broker.send('t', 1, 2)
         broker.wait(2)
         broker.stop()
-        (broker.folder / 'subscription-filter.jsonl').unlink()
+        (broker.folder / 'subscription-filter.jsonl').write_text('{"subscription-filter":4}\n')
         broker.start()
         assert [(m.topic, m.subscription_id) for m in broker.client().messages()] == [('t', 0)] * 2
 

@@ -80,6 +80,8 @@ def a_lost_file(name, pattern):
     pager.stop()
     broker.stop()
     (broker.folder / name).unlink()
+    if name.endswith('.jsonl'):  # or the broker would not start
+        broker.write(name, '{"subscription-filter":4}\n')
     broker.start()
     expect_result(broker, pattern, 1, TEST='')
 
