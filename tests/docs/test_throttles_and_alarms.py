@@ -232,7 +232,7 @@ def pass_orders(plant, subscription):
 
 
 @pytest.mark.parametrize(
-    'subscription, has_room',
+    'subscription, is_remedied',
     [
         (ORDERS, True),
         (ORDERS.removesuffix(PER), False),
@@ -244,13 +244,13 @@ def pass_orders(plant, subscription):
         (f'order/%2B?every:1m&mean:.t{PER}', True),
     ],
 )
-def test_topics_that_never_return_leave_room_for_a_watchdog_only_with_a_remedy(subscription, has_room):
+def test_topics_that_never_return_leave_room_for_a_watchdog(subscription, is_remedied):
     plant = Plant(setting=f'plugin_opt_max_topics_per_client {ROOM}')
     reader = pass_orders(plant, subscription)
     plant.publish(freezers(new=-18))
     plant.wait(901)
-    assert names(reader) == ({'new'} if has_room else set())
-    assert (plant.counter('messages/beyondLimit') == 0, plant.counter('problems')) == (has_room, 0)
+    assert names(reader) == {'new'}
+    assert (plant.counter('messages/beyondLimit') == 0, plant.counter('problems')) == (is_remedied, 0)
 
 
 @pytest.mark.parametrize('per', [PER, ''], ids=['with per', 'without'])
