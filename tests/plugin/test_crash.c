@@ -381,6 +381,16 @@ static void test_a_filter_that_was_given_up(void) {
     publish_all();
 }
 
+/* A broker without WebSockets would sleep for seconds, and a power cut would lose the filter. */
+static void test_an_idle_broker_is_woken_for_the_sync(void) {
+    set_up(true);
+    connect(0, false);
+    subscribe(0, A, 1);
+    struct mosquitto_evt_tick tick = {.now_s = world.now_s};
+    (void)broker_call(MOSQ_EVT_TICK, &tick);
+    CHECK(tick.next_ms > 0 && tick.next_ms <= 100, "%d ms", (int)tick.next_ms);
+}
+
 /* Before the broker has saved the subscription for the first time. */
 static void test_a_subscription_that_a_plugin_removed(void) {
     set_up(false);
@@ -424,9 +434,13 @@ static void test_groups_with_numbers(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_a_filter_that_was_given_up), TEST(test_a_subscription_that_a_plugin_removed),
-        TEST(test_a_group_that_was_left),      TEST(test_groups_with_numbers),
-        TEST(test_random_steps_with_database), TEST(test_random_steps_with_sqlite),
+        TEST(test_a_filter_that_was_given_up),
+        TEST(test_a_subscription_that_a_plugin_removed),
+        TEST(test_an_idle_broker_is_woken_for_the_sync),
+        TEST(test_a_group_that_was_left),
+        TEST(test_groups_with_numbers),
+        TEST(test_random_steps_with_database),
+        TEST(test_random_steps_with_sqlite),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
