@@ -51,8 +51,7 @@ struct sf_shown sf_show_member(struct sf_text name, bool is_for_option) {
 }
 
 bool sf_notes_parse_key(struct sf_arena *arena, struct sf_text text, struct sf_field *field_out) {
-    struct sf_parse parse = {
-        .sent = text, .arena = arena, .max_payload_bytes = SF_MAX_PAYLOAD_BYTES};
+    struct sf_parse parse = {.sent = text, .arena = arena, .max_payload_bytes = SIZE_MAX};
     return text.bytes > 0 && sf_parse_key(&parse, text, 0, field_out);
 }
 

@@ -36,7 +36,6 @@ CHANGES = {
     'object': b'{"id":%d,"amount":{"value":%d}}',
     'binary': b'\x82\0\n%d\xff%d',
     'broken': b'{"id":%d,"amount":%d,}',
-    'oversized': ORDER + b' ' * 65536,
 }
 
 
@@ -260,7 +259,7 @@ def test_a_mended_condition_selects_the_missed_orders(shop):
         lines = [line.split(b':', 1) for line in shop.run(command).splitlines()]
         return {kept[int(n) - 1]: json.loads(message)['payload'] for n, message in lines if int(n) <= len(kept)}
 
-    missed = [orders[name, 500] for name in ('renamed', 'text', 'oversized')]
+    missed = [orders[name, 500] for name in ('renamed', 'text')]
     assert select(SELECT) == {order: order.decode() for order in missed}
     assert list(select(SELECT.replace(' -n ', ' -n -v '))) == [order for order in kept if order not in missed]
 

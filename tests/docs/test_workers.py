@@ -434,9 +434,8 @@ def test_the_jobs_that_no_filter_wants(site):
         '{}',
         'text',
         '',
-        job.ljust(65537),
     ]
-    for payload in job, job.ljust(65536), *unwanted:
+    for payload in job, job.ljust(100_000), *unwanted:
         site.publish(payload)
     auditor.ping()
     assert [message.payload.decode() for message in auditor.inbox] == unwanted

@@ -32,7 +32,7 @@ def test_a_renamed_field_shows_in_the_affected_subscriptions(indexed):
     assert not any(column(broker, 'unknownInexact').values())
 
     broker.control('resetStats')
-    broker.publisher.publish('t', b'{"a":', b'word', b'{"a":1,"b":2,"c":"%s"}' % (b'x' * 70000))
+    broker.publisher.publish('t', b'{"a":', b'word', b'[' * 201 + b']' * 201)
     assert set(column(broker).values()) == {3}
 
 

@@ -91,7 +91,7 @@ def test_bad_quality_makes_no_history_too_long():
 
 @pytest.mark.parametrize('condition', ["LOWER(.history) CONTAINS 'temp'", 'LENGTH(.history) > 2'])
 def test_functions_read_a_history_that_only_its_qualities_make_longer_than_the_limit(condition):
-    broker = PluginBroker('', {'formats': FORMATS})
+    broker = PluginBroker('plugin_opt_max_payload_bytes 65536', {'formats': FORMATS})
     broker.publisher.publish('spBv1.0/plant/DBIRTH/gw/d', birth(['Temp']))
     client = broker.add_client('c', f'{TOPIC}?get:.history&sql:{condition}')
     broker.publisher.publish(TOPIC, flush(1100, quality=0))

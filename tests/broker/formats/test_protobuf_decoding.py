@@ -21,6 +21,7 @@ skip_without('protoc')
 ENTRY = {'topic': 't/#', 'format': 'protobuf', 'schema': 'x.desc', 'message': 't.M'}
 SPARKPLUG = {'topic': 'spBv1.0/#', 'format': 'sparkplug'}
 RENAMED = SCHEMA.replace('count', 'total')
+LIMIT = 'plugin_opt_max_payload_bytes 65536\n'
 
 
 class Site(PluginBroker):
@@ -117,7 +118,7 @@ FILTERS = [
 
 
 def test_filters_deliver_payloads_unchanged():
-    site = Site()
+    site = Site(LIMIT)
     for expression, passing, others in FILTERS:
         assert site.play(expression, *others, *passing) == passing, expression
 
@@ -138,7 +139,7 @@ def test_get_and_default_filters():
 
 
 def test_an_undecodable_message_gets_a_note_with_its_reason():
-    site = Site()
+    site = Site(LIMIT)
     for payload, reason in (
         (f(2, b'x'), 'count has another type'),
         (b'{}', 'is JSON'),
@@ -147,7 +148,7 @@ def test_an_undecodable_message_gets_a_note_with_its_reason():
         assert site.play('.count=0', *[payload] * 25) == []
         site.wait(11)
         assert reason in site.unread_log.read()
-    assert len(Site('plugin_opt_max_payload_bytes 200000').play('.count=0', f(17, b'') * 700)) == 1
+    assert len(Site().play('.count=0', f(17, b'') * 700)) == 1
 
 
 @pytest.mark.parametrize(
@@ -262,7 +263,7 @@ def test_a_deletion_retires_its_topic():
 @pytest.mark.parametrize('payload, n_read', [(f(2, 1), 40), (f(17, b'') * 500, 9), (f(17, b'') * 700, 7)], ids=range(3))
 def test_retained_messages_are_charged_for_their_json(payload, n_read):
     """The last two have 1,500 and 2,100 bytes, and 48 KB of JSON or too much."""
-    site = Site('plugin_opt_max_retained_bytes 1200000')
+    site = Site(LIMIT + 'plugin_opt_max_retained_bytes 1200000')
     for i in range(40):
         site.publish(payload, topic=f't/{i}', retain=True)
     for _ in range(2):  # each client has its own budget

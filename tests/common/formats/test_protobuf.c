@@ -138,8 +138,7 @@ static void test_a_message_without_memory_is_undecodable_until_there_is_some(voi
         memory_arm_one(n);
         struct sf_decoded got = formats_decode(&input, NULL);
         has_failed = memory_disarm();
-        CHECK(got.reason == NULL ? sf_text_equal(got.json, wanted) : got.reason == formats_no_memory, "allocation %zu",
-              n);
+        CHECK(got.reason == NULL ? sf_text_equal(got.json, wanted) : got.reason == sf_no_memory, "allocation %zu", n);
         got = formats_decode(&input, NULL);
         CHECK(got.reason == NULL && sf_text_equal(got.json, wanted), "after allocation %zu", n);
         formats_deinit(&formats);

@@ -105,4 +105,4 @@ def test_match_says_why_a_payload_is_broken() -> None:
         ), text
         assert 'a value is expected at offset 11' in run('match', text, '--payload', payload).stdout, text
     assert run('match', 'spike:.t:5&.t>0', '--payload', payload).stdout.count('offset 11') == 1
-    assert 'too long' in run('match', 'spike:$payload:5', '--payload', '1' * 70000).stdout
+    assert 'too long' in run('match', 'spike:$payload:5', '--max-payload-bytes=2', '--payload', '111').stdout
