@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The broker's CPU time for one message of 2 MB, and its peak memory.
+
+The loads `crowd-…` have 1,000 subscribers. The others have the worst filters that one client may have, and also run at
+ten times the size. No filter matches, so all is read and nothing is sent. The exit status is 1 if a figure is beyond its
+limit. `small` counts the instructions for short messages, to compare two builds; it needs valgrind.
+"""
+
+import argparse
+import re
+import sys
+from collections.abc import Callable
+from contextlib import ExitStack
+from dataclasses import dataclass
+from pathlib import Path
+
+from lib.rig import CountedMosquitto, Mosquitto, compact, prepare, prepare_counting, publication
+
+SIZE = 1_999_000
+CROWD_S, WORST_S, GROWTH = 0.25, 1.5, 11
+Payload = Callable[[int], bytes]  # of about this size
+
+
+@dataclass
+class Load:
+    payload: Payload
+    filters: list[str]  # of one client, or one for each client of a crowd
+    limit_s: float | None = WORST_S
+    read_rule: str = ''
+
+
+def array(element: bytes, head: bytes = b'{"a":[', tail: bytes = b']}') -> Payload:
+    return lambda size: head + b','.join([element] * (size // (len(element) + 1))) + tail
+
+
+def string(letter: str, depth: int = 1, tail: str = '') -> Payload:
+    return lambda size: ('{"a":' * depth + f'"{letter * (size // len(letter.encode()))}{tail}"' + '}' * depth).encode()
+
+
+def each(pattern: str, n: int = 64) -> list[str]:
+    """Different filters: {} is a number from 100 on."""
+    return [pattern.replace('{}', str(100 + i)) for i in range(n)]
+
+
+def nested(pattern: str, n: int) -> list[str]:
+    return [pattern.format('.a' * (depth + 1)) for depth in range(n)]
+
+
+DIGITS, WORDS, NESTED = array(b'7'), array(b'""'), string('a', depth=30)
+READINGS = array(b'{"id":12345,"kind":"temp","value":20.5,"unit":"C"}', b'{"site":1,"a":[')
+LOADS = {
+    'crowd-field': Load(READINGS, each('.site={}', 1000), CROWD_S),
+    'crowd-objects': Load(READINGS, each('.a[*].value>{}', 1000), CROWD_S),
+    'crowd-rule': Load(READINGS, [''] * 1000, CROWD_S, read_rule='.a[*].kind = $clientid'),
+    'crowd-numbers': Load(DIGITS, each('.a[*]>{}', 1000), limit_s=None),
+    'compare': Load(DIGITS, each('.a[*]>{}')),
+    'words': Load(WORDS, each('.a[*]>{}')),
+    'alarms': Load(WORDS, each('becomes&.a[*]>{}')),
+    'in': Load(DIGITS, each('sql:.a[*] IN ({},' + ','.join(map(str, range(200, 450))) + ')')),
+    'arithmetic': Load(DIGITS, each('sql:ANY(.a[*]' + ' * 1' * 12 + ' > {})')),
+    'modulo': Load(DIGITS, each('becomes&sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {})')),
+    'subnormal': Load(DIGITS, each('sql:ANY(.a[*] * 1e-320 %2F 1.5 %2F 1.5 > {})')),
+    'subnormal-product': Load(DIGITS, each('sql:ANY(.a[*] * 1e-320 * 1.5 * 1.5 > {})')),
+    'subnormal-payload': Load(array(b'1e-320'), each('sql:ANY(.a[*]' + ' * 1.5' * 12 + ' > {})')),
+    'members': Load(array(b'{}'), each('.a[*].x{}=1')),
+    'selectors': Load(array(b'{"k":1}'), each('.a[k:1].v{}=1')),
+    'like-each': Load(array(b'"aaa"'), each("sql:.a[*] LIKE '%25b_{}%25'", 32)),
+    'like': Load(string('é'), each("sql:.a LIKE '%25a_b{}%25'")),
+    'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
+    'letters': Load(NESTED, nested("sql:LOWER({}) = 'x'", 30) + nested("sql:UPPER({}) CONTAINS 'x'", 16)),
+    'zeros': Load(string('0', tail='1' * 30), each('&'.join(['.a<' + '1' * 27 + '{}'] * 100), 90)),
+    'digests': Load(DIGITS, each('silent:1h&changed&except:.x{}')),
+}
+
+
+def measure(arguments: argparse.Namespace, name: str, size: int) -> tuple[float, int]:
+    """Seconds for the slower of two messages, and the peak memory in MB."""
+    load = LOADS[name]
+    config = {'rules': [{'name': 'r', 'topic': 't', 'read': load.read_rule}]} if load.read_rule else None
+    with ExitStack() as stack:
+        settings = [f'max_packet_size {size + 1000}']
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, (), config, settings)
+        if name.startswith('crowd'):
+            broker.add_subscribers([[f't?{text}' if text else 't'] for text in load.filters])
+        else:
+            client = broker.connect('greedy')
+            broker.subscribers.append(client)
+            for text in load.filters:  # together, they can exceed the broker's limit for a SUBSCRIBE
+                client.subscribe([f'?{text}/t'])
+        message = publication('t', load.payload(size))
+        seconds = max(broker.publish([message]) for _ in range(2)) / 1e6
+        broker.expect(0)
+        status = Path(f'/proc/{broker.processes[0].pid}/status').read_text()
+        return seconds, int(re.findall(r'VmHWM:\s*(\d+)', status)[0]) >> 10
+
+
+def report(arguments: argparse.Namespace, name: str) -> bool:
+    """Returns whether the load is within its limits."""
+    limit_s = LOADS[name].limit_s
+    size = 100_000 if arguments.smoke else SIZE
+    seconds, peak_mb = measure(arguments, name, size)
+    line = f'{name:18}{seconds:6.2f} s {peak_mb:4} MB'
+    is_within = limit_s is None or seconds <= limit_s
+    if not name.startswith('crowd') and not arguments.smoke:
+        larger_s, peak_mb = measure(arguments, name, 10 * size)
+        line += f'    at ten times the size:{larger_s:6.2f} s {peak_mb:4} MB, {larger_s / seconds:4.1f} times'
+        is_within = is_within and larger_s <= GROWTH * seconds
+    print(line, '' if is_within or arguments.smoke else '  beyond its limit', flush=True)
+    return is_within or arguments.smoke
+
+
+def count_small(arguments: argparse.Namespace) -> None:
+    prepare_counting()
+    for pattern in '.v>{}', '.a[*].r>{}', 'sql:ANY(.a[*].r > {})':
+        with ExitStack() as stack:
+            subscriptions = [[f't?{text}'] for text in each(pattern, 20)]
+            broker = CountedMosquitto(stack, [arguments.mosquitto], arguments.plugin, subscriptions)
+            for size in 100, 30_000:
+                payload = compact({'v': 1, 'a': [{'r': -60}] * 3, 'pad': 'x' * (size - 52)})
+                count = min(broker.publish([publication('t', payload)] * 200) for _ in range(4))
+                print(f'{pattern:24}{size:6} bytes, 20 subscribers:{count:9.0f} instructions')
+
+
+def main() -> None:
+    arguments = prepare(__doc__, ['small', *LOADS])
+    if 'small' in arguments.names:
+        count_small(arguments)
+    results = [report(arguments, name) for name in arguments.names if name != 'small']
+    sys.exit(not all(results))
+
+
+if __name__ == '__main__':
+    main()
