@@ -299,9 +299,13 @@ def test_the_check_stops_a_rename_that_would_open_a_rule():
 def test_a_rule_denies_if_the_schema_has_none_of_its_fields():
     fleet = Fleet()
     reader = fleet.connect('reader', 'fleet/#')
-    for read, wanted in ('.driver IS NULL', []), ('.driver IS NULL AND .crew IS NULL', [WITHOUT_DRIVER]):
+    for read, name, wanted in ('.driver IS NULL', 'team', []), (
+        '.driver IS NULL AND .crew IS NULL',
+        'crew',
+        [WITHOUT_DRIVER],
+    ):
         fleet.set_rules([IS_NULL | {'read': read}])
-        fleet.install(schema_with('Driver crew = 4;'))
+        fleet.install(schema_with(f'Driver {name} = 4;'))
         assert delivered(fleet, reader, WITH_DRIVER, WITHOUT_DRIVER) == wanted
 
 

@@ -198,6 +198,8 @@ static void test_which_levels_get_a_note(void) {
         {"false", "$share/w/site/%23?changed&per:$topic[0]", "The first that differs is $topic[1]"},
         {"false", "site/t?changed&per:$topic[0]", NULL},
         {"false", "site/%23?changed&per:$topic,$topic[0]", NULL},
+        {"false", "site/%23?changed&per:.id,$topic[0]", NULL},
+        {"auto", "%23?changed&per:$topic[0]", NULL},
         {"true", "%23?changed&per:$topic[0]", CANCELLED},
         {"true", "site/%23?changed&per:$topic[0]", CANCELLED},
         {"true", "+/%2B?changed&per:$topic[0]", CANCELLED},

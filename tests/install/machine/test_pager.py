@@ -16,7 +16,7 @@ WantedBy=multi-user.target'''
 
 def set_up_broker(machine):
     install(machine)
-    machine.append(PLUGIN_CONF, manual.example('pager-settings') + 'plugin_opt_per_topic true')
+    machine.append(PLUGIN_CONF, manual.example('pager-settings'))
     machine.append('/etc/mosquitto/acl', manual.example('pager-acl') + '\nuser freezer\ntopic write freezer/#')
     machine.append('/etc/mosquitto/passwords', 'pager:secret\ncheck:secret\nfreezer:secret')
     machine.run('cd /etc/mosquitto; sudo mosquitto_passwd -U passwords; sudo chown mosquitto: passwords')
