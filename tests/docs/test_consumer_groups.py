@@ -225,10 +225,6 @@ def test_a_rule_covers_retried_jobs_only_if_it_is_copied(topics, tenants):
     assert [message.properties[b'tenant'].decode() for message in arrived(reader)] == tenants
 
 
-def test_the_checklist_has_the_settings_of_the_workers():
-    assert manual.example('rocketmq-settings') == manual.example('operations-workers')
-
-
 def test_a_member_with_a_new_client_id_leaves_its_backlog_behind():
     site, start = Site(), STARTS[0].replace('.amount>100', 'tag:*')
     site.add_stopped_worker(start)

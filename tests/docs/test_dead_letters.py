@@ -173,7 +173,7 @@ def test_a_crash_loses_only_what_was_queued_after_the_last_save(shop):
 
 
 def test_a_copy_of_the_subscriber_watches_a_user_property(shop):
-    """Both get the broken order, although per_name gives a message to only one member of a share name."""
+    """Both get the broken order, although a message goes to only one member of a share name."""
     shop.broker.configuration = shop.broker.configuration.replace(
         '\n\n', f'\n{manual.example("operations-workers")}\n', 1
     )

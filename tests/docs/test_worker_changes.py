@@ -220,21 +220,18 @@ def test_the_last_worker_for_large_orders_must_stay():
     assert fleet.undone() == {150, 500}
 
 
-PER_FILTER = FOR_WORKERS.replace('per_name', 'per_filter')
-
-
 @pytest.mark.parametrize('pauses', [True, control(False)])
 @pytest.mark.parametrize(
-    'configuration, login, option',
-    [(PER_FILTER, 'ann', ''), (FOR_WORKERS, 'bob', ''), (FOR_WORKERS, 'ann', 'changed&')],
-    ids=['per_filter', 'two logins', 'throttle'],
+    'group, login, option',
+    [('$share/workers/orders/#', 'bob', ''), (GROUP, 'ann', 'changed&')],
+    ids=['wildcard and two logins', 'throttle'],
 )
-def test_other_groups_need_a_pause(configuration, login, option, pauses):
+def test_other_groups_need_a_pause(group, login, option, pauses):
     programs = {
-        name: PROGRAM.replace('port: 11883', f"port: 11883, username: '{user}'")
+        name: with_groups(group).replace('port: 11883', f"port: 11883, username: '{user}'")
         for name, user in [('w1', 'ann'), ('w2', login)]
     }
-    fleet = Fleet(configuration=configuration)
+    fleet = Fleet()
     for name, program in programs.items():
         fleet.start(name, option + LARGE, program)
     fleet.resume()
@@ -245,20 +242,6 @@ def test_other_groups_need_a_pause(configuration, login, option, pauses):
     fleet.resume()
     fleet.finish()
     assert (fleet.undone(), fleet.doubled()) == ({50}, set() if pauses else {150, 500})
-
-
-@pytest.mark.parametrize('is_started, doubled', [(False, set()), control(True, {150, 500})])
-def test_an_overlooked_worker_without_per_name(is_started, doubled):
-    fleet = fleet_of(LARGE, LARGE, configuration=PER_FILTER)
-    fleet.stop('w2')
-    fleet.pause()
-    fleet.start('w1', '.amount>60')
-    fleet.resume()
-    if is_started:
-        fleet.leave('w2')
-    fleet.run(END_SESSION.replace('w3', 'w2').strip() + ' -t none')
-    fleet.finish()
-    assert fleet.doubled() == doubled
 
 
 TWO_TOPICS = with_groups(GROUP, '$share/workers/returns/+/#')

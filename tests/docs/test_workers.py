@@ -210,15 +210,6 @@ def test_a_stopped_worker_has_the_only_copy_of_jobs_that_only_its_old_filter_wan
     assert late.jobs == small
 
 
-def test_without_per_name_a_job_runs_twice_while_the_filters_differ():
-    site = Site(configuration=FOR_WORKERS.replace('per_name', 'per_filter'))
-    Worker(site, STARTS[1])
-    Worker(site, CHANGE)
-    site.run(manual.example('workers-publish'))
-    site.done.await_line('{"amount":500}', times=2)
-    site.log.await_line('a job can run twice')
-
-
 @in_both_languages
 def test_a_narrower_filter_keeps_the_queue(site, language):
     site.add_stopped_worker(CHANGE)

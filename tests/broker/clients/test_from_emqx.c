@@ -114,7 +114,7 @@ static void test_prefixes_and_escapes_in_the_topic(void) {
     CHECK(client_subscribe(writer, "d/%2B49?x=1", 1) == REFUSED, "a + inside a level");
 }
 
-static void test_the_order_of_clauses_splits_no_group(void) {
+static void test_another_filter_splits_no_group(void) {
     static const struct {
         const char *subscription;
         size_t copies;
@@ -122,7 +122,7 @@ static void test_the_order_of_clauses_splits_no_group(void) {
         {"$share/g/t?x=1&x>0", 1},
         {"$share/g/t?x = 1 & x > 0", 1},
         {"$share/g/t?x>0&x=1", 1},
-        {"$share/g/t?x>-1&x=1", 2},
+        {"$share/g/t?x>-1&x=1", 1},
     };
     struct broker *broker = start_plugin("");
     struct client *writer = client_open(broker, "writer");
@@ -144,7 +144,7 @@ int main(int argc, char **argv) {
         TEST(test_a_full_queue_keeps_the_oldest),
         TEST(test_a_line_break_in_a_property_disconnects_the_publisher),
         TEST(test_prefixes_and_escapes_in_the_topic),
-        TEST(test_the_order_of_clauses_splits_no_group),
+        TEST(test_another_filter_splits_no_group),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -14,7 +14,7 @@ def jobs_of_two_members(broker):
     return sorted([message.payload for message in member.messages()] for member in members)
 
 
-@pytest.mark.parametrize('setting', ['', 'plugin_opt_share_groups per_name'])
+@pytest.mark.parametrize('setting', ['', 'plugin_opt_offline_members skip'])
 def test_it_gets_its_jobs_and_is_not_listed_as_a_filter(setting):
     broker = PluginBroker(CONTROL + setting, config={})
     assert jobs_of_two_members(broker) == jobs_of_two_members(PluginBroker(plugin=None))

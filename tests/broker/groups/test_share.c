@@ -88,20 +88,19 @@ static void test_different_filters_lose_nothing(void) {
         subscribe(old, "$share/g/t", qos);
         publish_all(writer, "t", qos);
 
-        size_t n_one = client_fence(one[0], writer) + client_fence(one[1], writer);
-        CHECK(n_one == N_MESSAGES && client_count(one[0]) == N_MESSAGES / 2, "QoS %d: x=1: %zu",
-              qos, n_one);
-        CHECK(count_x(one[0], '1') + count_x(one[1], '1') == N_MESSAGES, "QoS %d: x=1", qos);
-        CHECK(client_fence(two, writer) == N_MESSAGES && count_x(two, '2') == N_MESSAGES,
-              "QoS %d: x=2", qos);
-        CHECK(client_fence(more, writer) == 2 * N_MESSAGES && count_x(more, '1') == 0,
-              "QoS %d: x>1", qos);
-        /* The members without a filter, of whatever protocol version, are a group of their own, and that gets
-         * everything. */
-        size_t n_plain = client_fence(plain[0], writer) + client_fence(plain[1], writer) +
-                         client_fence(old, writer);
-        CHECK(n_plain == 3 * N_MESSAGES && client_count(plain[0]) == N_MESSAGES,
-              "QoS %d: plain: %zu", qos, n_plain);
+        struct client *all[] = {one[0], one[1], two, more, plain[0], plain[1], old};
+        size_t n[] = {0, 0, 0};
+        for (size_t i = 0; i < N_ROWS(all); i++) {
+            (void)client_fence(all[i], writer);
+            for (size_t x = 0; x < N_ROWS(n); x++) {
+                n[x] += count_x(all[i], (char)('1' + x));
+            }
+        }
+        CHECK(n[0] == N_MESSAGES && n[1] == N_MESSAGES && n[2] == N_MESSAGES,
+              "QoS %d: %zu, %zu and %zu", qos, n[0], n[1], n[2]);
+        CHECK(count_x(one[0], '1') == client_count(one[0]) &&
+                  count_x(two, '2') == client_count(two) && count_x(more, '1') == 0,
+              "QoS %d: a filter does not hold", qos);
     }
 }
 
@@ -111,25 +110,29 @@ static void test_replacing_a_filter_moves_the_member(void) {
     struct client *mover = member(broker, "mover", "$share/g/t?x=1", 1);
     struct client *one = member(broker, "one", "$share/g/t?x=1", 1);
     struct client *two = member(broker, "two", "$share/g/t?x=2", 1);
-    struct client *plain = member(broker, "plain", "$share/g/t", 1);
-    struct client *all[] = {mover, one, two, plain};
+    struct client *all[] = {mover, one, two};
     static const struct {
         const char *subscription;
-        size_t got[4]; /* mover, one, two, plain */
+        const char *wanted; /* the values of x that the mover then gets */
         bool refused;
     } rows[] = {
-        {"$share/g/t?x=1", {15, 15, 30, 90}, false}, {"$share/g/t?x=2", {15, 30, 15, 90}, false},
-        {"$share/g/t?x=3", {30, 30, 30, 90}, false}, {"$share/g/t?x", {30, 30, 30, 90}, true},
-        {"$share/g/t", {45, 30, 30, 45}, false},     {"$share/g/t?x=1", {15, 15, 30, 90}, false},
+        {"$share/g/t?x=1", "1"},     {"$share/g/t?x=2", "2"}, {"$share/g/t?x=3", "3"},
+        {"$share/g/t?x", "3", true}, {"$share/g/t", "123"},   {"$share/g/t?x=1", "1"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         int code = client_subscribe(mover, rows[i].subscription, 1);
         CHECK(code == (rows[i].refused ? 0x87 : 1), "row %zu: 0x%02x", i, (unsigned)code);
         publish_all(writer, "t", 1);
         for (size_t k = 0; k < N_ROWS(all); k++) {
-            size_t n = client_fence(all[k], writer);
-            CHECK(n == rows[i].got[k], "row %zu: %s got %zu, not %zu", i, client_id(all[k]), n,
-                  rows[i].got[k]);
+            (void)client_fence(all[k], writer);
+        }
+        for (const char *x = "123"; *x != '\0'; x++) {
+            const bool is_wanted = strchr(rows[i].wanted, *x) != NULL;
+            const size_t n = count_x(mover, *x) + count_x(one, *x) + count_x(two, *x);
+            CHECK((count_x(mover, *x) > 0) == is_wanted, "row %zu: the mover and x=%c", i, *x);
+            CHECK(n == (is_wanted || *x != '3' ? N_MESSAGES : 0), "row %zu: x=%c: %zu", i, *x, n);
+        }
+        for (size_t k = 0; k < N_ROWS(all); k++) {
             client_clear(all[k]);
         }
     }
@@ -143,7 +146,7 @@ static void test_unsubscribe(void) {
         struct client *writer = client_open(broker, "writer");
         struct client *leaver = member(broker, "leaver", "$share/g/t?x=1", 1);
         struct client *stayer = member(broker, "stayer", "$share/g/t?x=1", 1);
-        struct client *plain = member(broker, "plain", "$share/g/t", 1);
+        struct client *plain = member(broker, "plain", "$share/p/t", 1);
         subscribe(leaver, "$share/h/t?x=2", 1);
         CHECK(client_unsubscribe(leaver, texts[i]) == 0, "%s", texts[i]);
         CHECK(client_unsubscribe(leaver, texts[i]) == 0x11, "%s: none is left", texts[i]);

@@ -114,7 +114,6 @@ static void test_with_delivery_options_the_order_counts(void) {
     start_pair(NO_STATE);
     check_pair("becomes&" AB, "becomes&" BA, JOB, "1 1");
     check_pair("changed&" AB, "changed&" BA, JOB, "12 12");
-    check_pair("get:a&" AB, "get:a&" BA, JOB, "12 12");
 }
 
 static void append(char text[TEXT_BYTES], const char *part) {
@@ -156,11 +155,12 @@ static void test_the_deepest_nesting(void) {
 static void check_first_note(void) {
     subscribe_with(
         client_connect(group.broker, &(struct client_options){.id = "odd-one", .username = "acme"}),
-        "b=3&a=1");
-    CHECK(broker_await_line(group.broker, TWICE, "odd-one"), "only another value gets a note");
+        "changed&" AB);
+    CHECK(broker_await_line(group.broker, TWICE, "odd-one"),
+          "only a member that stays apart gets a note");
 }
 
-static void test_only_a_real_difference_gets_a_note(void) {
+static void test_only_a_member_that_stays_apart_gets_a_note(void) {
     start_pair(NO_STATE);
     join("acme", AB);
     check_first_note();
@@ -227,7 +227,7 @@ int main(int argc, char **argv) {
         TEST(test_with_delivery_options_the_order_counts),
         TEST(test_the_most_clauses),
         TEST(test_the_deepest_nesting),
-        TEST(test_only_a_real_difference_gets_a_note),
+        TEST(test_only_a_member_that_stays_apart_gets_a_note),
         TEST(test_rules_still_divide_a_group),
         TEST(test_each_member_keeps_its_own_text),
         TEST(test_a_restart_and_a_crash),

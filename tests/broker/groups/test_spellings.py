@@ -14,10 +14,10 @@ CLASSES = [
 ]
 # The subscription of each client. Together they get each message once.
 SHAPES = [['{t}?{f}'], ['?{f}/{t}'], ['$share/g/{t}?{f}'] * 2, ['$share/g/?{f}/{t}'] * 2]
-PER_NAME = 'plugin_opt_share_groups per_name\nplugin_opt_offline_members skip'
+SKIP = 'plugin_opt_offline_members skip'
 SETTINGS = {
     'default': {},
-    'per_name': {'lines': PER_NAME},
+    'skip': {'lines': SKIP},
     'rules': {'config': {'rules': [{'name': 'r', 'topic': '#', 'read': "$username = 'ann'"}]}},
 }
 each_setting = pytest.mark.parametrize('setting', SETTINGS)
@@ -91,7 +91,7 @@ def test_the_last_subscription_counts(setting, crashes):
     assert [len(payloads(broker, worker.name)) for worker in workers] == [stays for _, _, stays in HISTORIES]
 
 
-@pytest.mark.parametrize('before, after', [('', PER_NAME), (PER_NAME, '')])
+@pytest.mark.parametrize('before, after', [('', SKIP), (SKIP, '')])
 def test_true_survives_a_change_of_the_settings(before, after):
     broker = PluginBroker(f'# settings\n{before}\n# end')
     broker.add_client('w', TRUE).leave()

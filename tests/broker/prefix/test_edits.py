@@ -7,7 +7,6 @@ import pytest
 from prefix_broker import NO_SUBSCRIPTION, REFUSED, PrefixBroker
 from process import STORES
 
-PER_NAME = 'plugin_opt_share_groups per_name\n'
 NOTES = '$SYS/broker/subscription-filter/notes/c'
 ENDED = 'it has ended, although the UNSUBSCRIBE named another filter'
 
@@ -49,30 +48,8 @@ def test_a_new_prefix_replaces_that_of_an_earlier_connection(rules):
     assert 'note on' not in broker.log()
 
 
-@pytest.mark.parametrize('rules', [None, []], ids=['no config_file', 'config_file'])
-def test_a_program_that_joins_a_group_twice_keeps_its_first_subscription(rules):
-    broker = PrefixBroker(rules=rules)
-    client = broker.client()
-    for first, second in PREFIX_EDITS:
-        for _ in range(2):
-            assert client.codes(first, second) == [1, REFUSED], (first, second)
-            assert arrivals(broker, client) == MEMBERS[first]
-            client = reconnect(broker, client)
-        client.unsubscribe(first)
-    assert 'connect again and send only the new string, or set plugin_opt_share_groups per_name' in broker.log()
-
-
-@pytest.mark.parametrize('first', ['$share/g/?.v>1/t', '$share/g/t'])
-def test_new_rules_are_no_new_connection(first):
-    broker = PrefixBroker(rules=[])
-    client = reconnect(broker, broker.client('other?.v>1'))
-    client.subscribe(first, 1)
-    broker.reload([{'name': 'r', 'topic': 't', 'read': '.v > 0 OR .user = $username'}])
-    assert client.codes('$share/g/?.v>2/t') == [REFUSED]
-
-
-def test_with_per_name_a_new_prefix_replaces_that_of_the_same_connection():
-    broker = PrefixBroker(PER_NAME + 'plugin_opt_max_filters_per_client 1\n')
+def test_a_new_prefix_replaces_that_of_the_same_connection():
+    broker = PrefixBroker('plugin_opt_max_filters_per_client 1\n')
     client = broker.client()
     for old, new in PREFIX_EDITS:
         assert client.codes(old, new) == [1, 1], (old, new)
@@ -82,7 +59,7 @@ def test_with_per_name_a_new_prefix_replaces_that_of_the_same_connection():
 
 
 def test_a_program_that_wanted_both_prefixes_is_told_how():
-    broker = PrefixBroker(PER_NAME)
+    broker = PrefixBroker()
     broker.client('$share/g/?.v>1/t', '$share/g/?.v>2/t')
     assert (
         "has replaced the client's other filter for this topic filter. To have both, give each its own share name"
@@ -143,7 +120,7 @@ def test_a_refused_edit_leaves_the_old_filter_in_force(spelling):
 
 def test_a_prefix_outside_a_group_stays_although_it_is_not_repeated():
     """Node-RED does this if one of two nodes is edited after a reconnect."""
-    broker = PrefixBroker(PER_NAME)
+    broker = PrefixBroker()
     client = reconnect(broker, broker.client('?.v=1/t', '?.v=2/t'))
     client.unsubscribe('?.v=2/t')
     client.subscribe('?.v=3/t', 1)

@@ -70,8 +70,8 @@ static const struct mix mixes[] = {
     {"prefix-roles", PREFIXES | ROLES | SHARES | SESSIONS},
     {"prefix-turns", PREFIXES | TURNS | DEFAULTS | RETAINED | SHARES | SESSIONS | WILLS},
     {"prefix-replays", PREFIXES | REPLAYS | SESSIONS},
-    {"per-name", PER_NAME | PREFIXES | KICKS | SHARES | SESSIONS | WILLS},
-    {"per-name-turns", PER_NAME | PREFIXES | TURNS | PUBLISHES | SHARES | SESSIONS | WILLS},
+    {"queues", QUEUES | PREFIXES | KICKS | SHARES | SESSIONS | WILLS},
+    {"queues-turns", QUEUES | PREFIXES | TURNS | PUBLISHES | SHARES | SESSIONS | WILLS},
 };
 
 /* With these, the count of the index's matches can be 0: the admin may not ask, a restart resets it, or few are indexed. */
@@ -342,7 +342,7 @@ static void print_counts(void) {
             "%8zu  with a prefix, %zu of them beside another subscription to their topic filter",
             run.prefixed, run.colliding);
     }
-    if (has(PER_NAME)) {
+    if (has(SHARES)) {
         test_note("%8zu  wanted by several filters of one share name", run.contested);
     }
     if (run.is_indexed) {
@@ -444,7 +444,7 @@ static void check_coverage(void) {
                     n_steps() >= ORDINARY_STEPS;
     CHECK(!has(PREFIXES) || !is_whole || run.colliding > 0,
           "no copy with a prefix was judged beside another subscription");
-    CHECK(!has(PER_NAME) || !is_whole || run.contested > 0,
+    CHECK(!has(QUEUES) || !is_whole || run.contested > 0,
           "no message was wanted by several filters of one share name");
     CHECK(!run.is_indexed || has(MAY_NOT_COUNT) || run.index_matches > 0,
           "the index has found nothing");

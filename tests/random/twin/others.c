@@ -267,9 +267,9 @@ void do_publish_by_plugin(int client) {
     }
 }
 
+/* With ADDS, only this share name has members with filters. */
 static bool is_hidden(const struct subscription *subscription) {
-    return subscription->group[0] != '\0' && subscription->filter != NO_FILTER &&
-           excuse("hidden-group");
+    return strcmp(subscription->group, "g") == 0 && excuse("hidden-group");
 }
 
 static bool may_be_indexed(const struct subscription *subscription) {
@@ -346,8 +346,7 @@ void add_by_plugin(unsigned id) {
     struct subscription *subscription = &run.subscriptions[id];
     const int client = subscription->client;
     unsigned old = find_subscription(subscription);
-    if ((may_keep_filter(id) && excuse("added-after-removal")) ||
-        (old != 0 && is_hidden(&run.subscriptions[old]))) {
+    if ((may_keep_filter(id) && excuse("added-after-removal")) || is_hidden(subscription)) {
         subscription->client = NOBODY;
         return;
     }

@@ -69,10 +69,10 @@ static void configure(enum side side) {
     char plugin[1024] = "";
     if (side == FILTERING && run.has_plugin) {
         snprintf(plugin, sizeof plugin,
-                 "plugin %s\nplugin_opt_state_file %s\nplugin_opt_retained %s\n%s%s%s", run.plugin,
+                 "plugin %s\nplugin_opt_state_file %s\nplugin_opt_retained %s\n%s%s", run.plugin,
                  has(DATABASE | SQLITE) ? run.state_file : "none",
                  run.filters_retained ? "filter" : "deliver", write_config_file(run.brokers[side]),
-                 has(PER_NAME) ? "plugin_opt_share_groups per_name\n" : "", run.options);
+                 run.options);
     }
     const char *quiet =
         "log_type none\nlog_type error\nlog_type warning\nlog_type notice\nlog_type information\n";

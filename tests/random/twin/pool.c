@@ -101,7 +101,7 @@ static const char *random_topic(void) {
         "a/b", "a/b", "a/b", "a/b",      "a/b/c",   "a/b/c", "a/c",
         "a/c", "a",   "b",   "$other/x", "a/b?k=1", "/b",    "a//b",
     };
-    return has(CROWD | TURNS | PER_NAME) && often(has(CROWD) ? 80 : 40) ? "a/b" : ONE_OF(topics);
+    return has(CROWD | TURNS | QUEUES) && often(has(CROWD) ? 80 : 40) ? "a/b" : ONE_OF(topics);
 }
 
 const char *pool_topic_filter(int protocol) {
@@ -109,7 +109,7 @@ const char *pool_topic_filter(int protocol) {
         "a/b", "a/b",   "a/b",   "a/+", "a/+",      "a/#",      "a/#",      "#", "#",  "+/b",
         "+/+", "a/b/#", "a/b/c", "a",   "$other/#", "$other/x", "$other/+", "+", "/+", "a//+",
     };
-    if (has(CROWD | PER_NAME) && often(80)) {
+    if (has(CROWD | QUEUES) && often(80)) {
         return with_root("a/b");
     }
     /* In MQTT 3.1.1 what looks like an expression is part of the topic. */
@@ -118,7 +118,7 @@ const char *pool_topic_filter(int protocol) {
 
 const char *pool_group(void) {
     static const char *const groups[] = {"", "", "g", "g", "h"};
-    if (has(PER_NAME) && often(50)) {
+    if (has(QUEUES) && often(50)) {
         return "g";
     }
     return has(SHARES) && (!has(TURNS | PREFIXES) || often(has(PREFIXES) ? 40 : 60))
