@@ -2,6 +2,8 @@
 """An alarm that was published with QoS 0 leaves like any such message. It is sent again only if the broker drops it."""
 
 import select
+import signal
+from pathlib import Path
 
 import mqtt
 import pytest
@@ -58,3 +60,22 @@ def test_only_the_next_report_repeats_it(end):
     assert client.messages() == []
     broker.publisher.publish('t/1', LEAK)
     assert len(client.messages()) == (end != 'disconnect')
+
+
+def test_two_reloads_in_a_row_do_not_hide_upgrade_outgoing_qos():
+    """The plugin would take the queued alarms for dropped ones, and send them again."""
+    broker = PluginBroker('upgrade_outgoing_qos true')
+    broker.new_log()
+    for _ in range(2):  # without a packet in between, which would begin another round of the broker's loop
+        broker.process.send_signal(signal.SIGHUP)
+        logged = ''
+        while 'in force' not in logged and broker.process.poll() is None:
+            logged += broker.unread_log.read()
+        while 'State:\tS' not in Path(f'/proc/{broker.process.pid}/status').read_text():
+            pass
+    client = broker.add_client('c', ALARM, window=1)
+    topics = [f't/{i}' for i in range(5)]
+    for topic in topics:
+        broker.publisher.publish(topic, LEAK)
+    broker.wait(1)
+    assert [each.topic for each in client.messages()] == topics
