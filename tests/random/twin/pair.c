@@ -62,7 +62,8 @@ static const char *write_config_file(struct broker *broker) {
              has(DEFAULTS) ? pool_defaults() : "", has(DEFAULTS) ? ", " : "",
              run.is_indexed ? "\"indexed\": [\"#\"]" : "\"comment\": 0");
     broker_write_file(broker, "rules.json", text);
-    return run.is_indexed ? CONFIG_FILE CONTROL "plugin_opt_control_users admin\n" : CONFIG_FILE;
+    return run.is_indexed ? CONFIG_FILE "plugin_opt_control true\nplugin_opt_control_users admin\n"
+                          : CONFIG_FILE;
 }
 
 static void configure(enum side side) {
