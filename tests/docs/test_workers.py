@@ -210,6 +210,15 @@ def test_a_stopped_worker_has_the_only_copy_of_jobs_that_only_its_old_filter_wan
     assert late.jobs == small
 
 
+def test_without_a_setting_a_job_runs_once_while_the_filters_differ():
+    site = Site(configuration=manual.recommended_configuration())
+    Worker(site, STARTS[1])
+    Worker(site, CHANGE)
+    site.await_only(site.order(20))
+    site.run(manual.example('workers-publish'))
+    site.done.await_line('{"amount":500}')
+
+
 @in_both_languages
 def test_a_narrower_filter_keeps_the_queue(site, language):
     site.add_stopped_worker(CHANGE)
