@@ -165,22 +165,28 @@ static void test_many_paths_to_one_list_share_a_bound(void) {
 }
 
 static void test_a_search_reads_four_million_steps(void) {
+    /* clang-format off */
     static const struct {
-        size_t n_steps; /* of an ANY; 0: [*] alone */
+        const char *calculation; /* 39 of them are in an ANY. NULL: [*] alone */
         const char *first;
         size_t n_first;
         enum sf_truth truth;
     } rows[] = {
-        {40, "1,", 99999, SF_TRUE},        {40, "1,", 100000, SF_UNKNOWN},
-        {40, "null,", 100000, SF_UNKNOWN}, {40, "9,", 100000, SF_TRUE},
-        {0, "1,", 3999999, SF_TRUE},       {0, "1,", 4000000, SF_UNKNOWN},
+        {" + 0", "1,", 99999, SF_TRUE}, {" + 0", "1,", 100000, SF_UNKNOWN},
+        {" + 0", "9,", 100000, SF_TRUE}, {" + 0", "null,", 100000, SF_UNKNOWN},
+        {" / [0]", "1,", 50631, SF_TRUE}, {" / [0]", "1,", 50632, SF_UNKNOWN}, /* 79 steps */
+        {" * 1", "1e-320,", 6399, SF_TRUE}, {" * 1", "1e-320,", 6400, SF_UNKNOWN}, /* 625 steps */
+        {" * 1", "0.0,", 6400, SF_TRUE},
+        {NULL, "1,", 3999999, SF_TRUE}, {NULL, "1,", 4000000, SF_UNKNOWN},
     };
+    /* clang-format on */
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         open_fixture();
-        if (rows[i].n_steps > 0) {
-            make("sql:ANY([*]", " + 0", rows[i].n_steps - 1, " > 5)");
+        if (rows[i].calculation != NULL) {
+            make("sql:ANY([*]", rows[i].calculation, 39, " > 5)");
         }
-        const struct sf_filter *filter = compile(rows[i].n_steps > 0 ? payload.text : "[*]>5");
+        const struct sf_filter *filter =
+            compile(rows[i].calculation != NULL ? payload.text : "[*]>5");
         make("[", rows[i].first, rows[i].n_first, "9]");
         bind();
         check(filter, rows[i].truth);
