@@ -31,7 +31,7 @@ global_plugin {plugin}
 plugin_opt_state_file none
 '''
 WEBSOCKETS = 'listener {websockets} 127.0.0.1\nprotocol websockets\n'
-CONTROL = 'plugin_opt_control true\n'
+CONTROL = 'plugin_opt_control true\nplugin_opt_control_users *\n'
 ANONYMOUS = 'allow_anonymous true\n'
 
 

@@ -19,7 +19,7 @@ const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
 const SCRIPTS =
-    'dom mqtt subscription fields conditions choices same-element changes message feed history scopes ' +
+    'dom mqtt subscription fields conditions choices same-element changes message feed history nulls scopes ' +
     'menu-items boxes answers preview';
 for (const name of SCRIPTS.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
@@ -55,6 +55,7 @@ const HOUSE = {
         '{"state":"running","bar":2.5}',
         '{"state":"unavailable","fault":"none","bar":"jammed","on":"unknown","job":null}',
     ],
+    press: ['{"error":"jam","code":0,"power":null}', '{"error":null,"code":null,"power":2}'],
     bms: ['{"cells":[3.3,3.1],"temp °C":20,"alarm":""}'],
 };
 const publish = (topic, payload) =>
@@ -195,7 +196,9 @@ function checkSameElement() {
 /** The tool judges both spellings. */
 function checkClausesInSql() {
     const values = ['5', '5.0', '"5"', '"008"', '7', 'true', '"it\'s"', '"a&b #+"', '12345678901234567890', 'null'];
-    const payloads = values.flatMap((v) => [`{"v":${v},"5 .x":${v},"e":[{"n":"a.b","v":${v}},{"n":2,"v":${v}}]}`, v]);
+    const payloads = values.map((v) => `{"v":${v},"5 .x":${v},"e":[{"n":"a.b","v":${v}},{"n":2,"v":${v}}]}`);
+    payloads.push('5', '5.0', '7', '"heating"');
+    publish('boiler', '"heating"');
     const matches = (filter) => {
         const expression = page.subscriptionOf('', filter).expression;
         const {stdout, stderr} = spawnSync(tool, ['grep', expression], {
@@ -221,6 +224,7 @@ function checkClausesInSql() {
         '.e[n:a.b].v=7',
         '.e[n:2].v=7',
         '$payload=5',
+        '$payload=heating',
         '$payload_bytes=1',
     ];
     for (const clause of clauses)
@@ -281,7 +285,8 @@ const cases = {
                 [NEW_LEAK, 'Both at once: #?becomes&.battery<20&.water_leak=true']],
             ['#?becomes:3m&skip:first&.ENERGY.Power<5', LEAK, 'once', {}, [NEW_LEAK]],
             ['#?becomes:3m&skip:first&.battery<5', LEAK, 'condition', {},
-                ['New filter: #?.water_leak=true', 'Both at once: #?becomes:3m&skip:first&.battery<5&.water_leak=true']],
+                ['New filter: #?.water_leak=true',
+                    'Both at once: #?becomes:3m&skip:first&sql:.battery < 5 AND .water_leak IS NOT NULL AND .water_leak = TRUE']],
             ['#?becomes&.battery<20', T, 'once', {},
                 ['New alarm: z/climate?becomes&.t<21.5', 'Both at once: #?becomes&.battery<20&.t<21.5']],
             ['z/oven?becomes&.t>80', 'z/oven .mode', 'once', {},
@@ -354,8 +359,8 @@ const cases = {
         checkExamples([
             ['#?', LEAK, 'once', {}, '#?becomes&.water_leak=true'],
             ['#?', 'z/new .water_leak', 'once', {}, '#?becomes&.water_leak=true'],
-            ['#?', 'z/new .error', 'once', {}, 'Type the value to compare with.'],
-            ['#?', 'z/new .error', 'once', {value: 'jam'}, 'z/new?becomes&.error=jam'],
+            ['#?', 'z/new .error', 'once', {relation: '='}, 'Type the value to compare with.'],
+            ['#?', 'z/new .error', 'once', {relation: '=', value: 'jam'}, 'z/new?becomes&.error=jam'],
             ['#?', 'z/new .error', 'condition', {relation: '!=', value: 'null'}, 'z/new?sql:.error IS NOT NULL'],
             ['#?', BARE, 'once', {}, 'cellar/temperature?becomes&$payload<18.2'],
             ['#?', BARE, 'once', {relation: '=', value: 'unavailable'},
@@ -559,7 +564,7 @@ const cases = {
             ['#?', 'pump .state', 'once', {}, 'pump?becomes&.state=unavailable'],
             ['#?', 'pump .fault', 'once', {relation: '!='}, 'pump?becomes&.fault!=none'],
             ['#?', 'pump .on', 'once', {}, 'pump?becomes&.on=unknown'],
-            ['#?', 'pump .job', 'once', {}, 'Type the value to compare with.'],
+            ['#?', 'pump .job', 'once', {}, 'pump?becomes&sql:.job IS NULL'],
             ['#?', 'pump .bar', 'once', {}, 'pump?becomes&.bar=jammed'],
             ['#?', 'pump .bar', 'mean', {}, 'pump?every:1m&mean:.bar&only:.bar'],
         ]);
@@ -679,6 +684,29 @@ const cases = {
             ['itself', 'inside', 'inside'],
         );
     },
+    'null cancels the wait of a timed alarm': () => {
+        const JAM = ".error IS NOT NULL AND .error = 'jam'";
+        const jam = {relation: '=', value: 'jam'};
+        // prettier-ignore
+        checkExamples([
+            ['#?', 'press .error', 'lasted', jam, `press?becomes:10m&sql:${JAM}`],
+            ['#?', 'press .error', 'finished', jam, `press?becomes:3m&skip:first&sql:${JAM}`],
+            ['#?', 'press .error', 'once', jam, 'press?becomes&.error=jam'],
+            ['#?', 'press .error', 'lasted', {}, 'press?becomes:10m&sql:.error IS NULL'],
+            ['#?', 'press .code', 'condition', {relation: 'null'}, 'press?sql:.code IS NULL'],
+            ['#?', 'press .power', 'lasted', {}, 'press?becomes:10m&sql:.power IS NOT NULL AND .power < 2'],
+            ['press?becomes:1m&.code!=0', 'press .code', 'lasted', {},
+                "press?becomes:1m&sql:.code IS NOT NULL AND .code <> '0'"],
+            [`press?becomes:1m&sql:${JAM}`, 'press .error', 'lasted', {amount: '5s'}, `press?becomes:5s&sql:${JAM}`],
+            [`press?becomes:1m&sql:${JAM}`, 'press .error', 'condition', {value: 'hot'}, [
+                "Replace it: press?becomes:1m&sql:.error IS NOT NULL AND .error = 'hot'",
+                `One or the other: press?becomes:1m&sql:.error IS NOT NULL AND (.error = 'jam' OR .error = 'hot')`,
+                'New alarm: press?becomes&.error=hot']],
+            /* With the guard, an idle machine would finish after each null, and a message without .job would cancel. */
+            ['#?', 'press .power', 'finished', {}, 'press?becomes:3m&skip:first&.power<2'],
+            ['#?', 'pump .job', 'lasted', {relation: '=', value: 'fill'}, 'pump?becomes:10m&.job=fill'],
+        ]);
+    },
     'the same element of a list': checkSameElement,
     'a filter that becomes SQL keeps its meaning': checkClausesInSql,
     'random clicks': clickAtRandom,
@@ -697,7 +725,7 @@ function pick(list) {
 function read(filter) {
     const [head, sql] = filter.replace(/ANY\(|[()]/g, '').split(/(?:^|&)sql:/);
     const clauses = head.split('&').filter(Boolean);
-    const conditions = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(/ AND | OR /) ?? [])].map(
+    const written = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(/ AND | OR /) ?? [])].map(
         (text) => {
             const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
             const relation = {'<>': '!=', 'IS NOT': '!=', IS: '='}[sign] ?? sign;
@@ -707,6 +735,12 @@ function read(filter) {
         },
     );
     const options = clauses.filter((clause) => !/[<=>]/.test(clause));
+    const isGuard = ({name, text}) =>
+        text == name + '!=null' &&
+        /IS NOT NULL AND/.test(sql) &&
+        /^becomes:|&becomes:/.test(head) &&
+        written.some((other) => other.name == name && other.value != 'null');
+    const conditions = written.filter((condition) => !isGuard(condition));
     const has = (word) => options.some((option) => option.startsWith(word));
     return {
         options,
@@ -717,6 +751,7 @@ function read(filter) {
     };
 }
 
+const comparisonOf = (relation, value) => (relation == 'null' ? '=null' : relation + value);
 const anyPath = (field) => field?.path.replace(/\[\d+]/, '[*]');
 
 /** What a click may do without a question. */
@@ -810,7 +845,7 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
     const {relation, value, isAny, isTyped, amounts} = boxesOf(menu, item, changes);
     const confirmed = click(menu, item.name, {...changes, scope, per});
     assert.strictEqual(textOf(confirmed.proposals[0]), textOf(proposals[0]), 'the preview has another subscription');
-    const shown = (isAny ? anyPath(menu.field) : menu.field?.path) + relation + value.toLowerCase();
+    const shown = (isAny ? anyPath(menu.field) : menu.field?.path) + comparisonOf(relation, value.toLowerCase());
     const hasShown = ({filter}) => read(filter).conditions.some(({text}) => text == shown);
     if (lit.includes('if') || (isTyped && value != '')) assert(hasShown(proposals[0]), 'the condition is dropped');
     else assert(!hasShown(proposals[0]), 'the row "If" is dimmed');
@@ -864,8 +899,16 @@ function otherSettings(menu, item, changes, {scope, per}) {
             .map((other) => ['per', {per: other.per}]),
         ...(menu.comparison
             ? [
-                  ['if', {value: otherValue}],
-                  ['if', {relation: relations.find((other) => other != relation)}],
+                  ['if', {value: otherValue, ...(relation == 'null' && {relation: '='})}] /* typing chooses "equals" */,
+                  [
+                      'if',
+                      {
+                          relation: relations.find(
+                              (other) => comparisonOf(other, value) != comparisonOf(relation, value),
+                          ),
+                          ...(relation == 'null' && {value: otherValue}),
+                      },
+                  ],
               ]
             : []),
         ...(any ? [['if', {isAny: !isAny}]] : []),
@@ -884,7 +927,7 @@ function checkControls(menu, item, changes, before) {
         const changed = {...changes, ...setting};
         const after = point(menu, item.name, changed);
         const {relation, value, isAny} = boxesOf(menu, item, changed);
-        const wanted = (isAny ? anyPath(menu.field) : menu.field?.path) + relation + value;
+        const wanted = (isAny ? anyPath(menu.field) : menu.field?.path) + comparisonOf(relation, value);
         const isPresent =
             control == 'if' && (value == '' || read(menu.filter).conditions.some(({text}) => text == wanted));
         /* "Both at once" keeps the filter's per: anyway, so choosing that field may change nothing. */

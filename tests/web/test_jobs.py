@@ -5,6 +5,7 @@ A real client then subscribes to what was copied, on a broker whose clocks the t
 """
 
 import json
+import os
 from collections.abc import Callable
 
 import pytest
@@ -674,3 +675,21 @@ def test_an_option_that_is_switched_off_is_not_a_conflict() -> None:
     assert texts('.has-question #question') == [], texts('#question')
     says('#menu-hint', 'The broker would refuse this')
     has_value('#filter', '.battery<20')
+
+
+def test_a_fault_that_null_has_ended_raises_no_timed_alarm() -> None:
+    jam, healthy = ('press', '{"error":"jam"}'), ('press', '{"error":null}')
+    open_house([healthy])
+    user = Mouse()
+    user.value('press', 'error: null')
+    says('#relations label:has(:checked)', 'is null')
+    says('#menu-result', 'press?sql:.error IS NULL')
+    says('[data-choice=get]', 'skip null')
+    check_accessibility()
+    browser.save_picture(f'{os.environ["TEST_PICTURES"]}/menu-null.png')
+    user.type('#threshold', 'jam')
+    says('#relations label:has(:checked)', 'equals')
+    browser.point_at('document.querySelector("[data-choice=lasted] button")')
+    browser.save_picture(f'{os.environ["TEST_PICTURES"]}/menu-null-lasted.png')
+    user.choose('lasted')
+    check_steps(start(), user.copy(), [([healthy, jam], 1, []), ([healthy], 700, []), ([jam], 700, [jam])])

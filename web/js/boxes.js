@@ -59,19 +59,35 @@ function typedValue(field, {relation, value}) {
 }
 
 /**
+ * What the row "If" compares its field with. Throws BadBox.
+ * @param {Field} field
+ * @param {IfRow} row
+ * @param {Boxes} boxes
+ * @returns {Pick<Field, 'value' | 'json'>}
+ */
+function constantOf(field, row, boxes) {
+    const isNullTyped = boxes.value.trim() == 'null' && !isThreshold(boxes.relation) && row.relations.includes(IS_NULL);
+    if (boxes.relation == IS_NULL || isNullTyped) return {value: 'null', json: 'null'};
+    const isAsOffered =
+        boxes.value == row.value &&
+        !isThreshold(boxes.relation) &&
+        (row.value != '' || field.json == '""' || field.json === undefined);
+    const value = isAsOffered ? boxes.value : typedValue(field, boxes);
+    const {json} = value == row.word?.value ? row.word : field;
+    const isText = json === undefined || String(json)[0] == '"';
+    return {value, json: isText ? json : value};
+}
+
+/**
  * @param {Menu} menu
  * @param {Boxes} boxes
  * @returns {Condition | undefined}
  */
 function conditionOf({field, comparison}, boxes) {
     if (!field || !comparison) return undefined;
-    const {relation} = boxes;
-    const isAsOffered =
-        boxes.value == comparison.value && !isThreshold(relation) && (boxes.value != '' || field.json != 'null');
-    const value = isAsOffered ? boxes.value : typedValue(field, boxes);
-    const {json} = value == comparison.word?.value ? comparison.word : field;
-    const isText = json === undefined || String(json)[0] == '"';
-    const compared = {...comparedField(field, comparison, boxes.isAny), value, json: isText ? json : value};
+    const relation = boxes.relation == IS_NULL ? '=' : boxes.relation;
+    const {value, json} = constantOf(field, comparison, boxes);
+    const compared = {...comparedField(field, comparison, boxes.isAny), value, json};
     if (boxes.isAny && compared.json == 'null')
         throw new BadBox('value', 'A filter cannot compare any element with null. Choose "this element".');
     if (!clauseFor(compared, relation) && !comparisonFor(compared, relation))
@@ -187,6 +203,6 @@ function choiceOf(menu, item, boxes) {
  * @param {Boxes} boxes
  */
 function typedCondition(menu, {compares}, boxes) {
-    const hasValue = boxes.value.trim() != '' || menu.field?.json == '""';
+    const hasValue = boxes.value.trim() != '' || menu.field?.json == '""' || boxes.relation == IS_NULL;
     return !compares && boxes.isTyped && hasValue ? conditionOf(menu, boxes) : undefined;
 }

@@ -71,6 +71,20 @@ function mixingCaution({message, identifiers}, filter) {
 }
 
 /**
+ * What null does to a condition. Filters do not tell it from a missing field.
+ * @param {Field} field
+ * @param {Message} message
+ * @param {string} filter
+ */
+function nullCaution(field, message, filter) {
+    const without = `message without ${plainText(field.path)}`;
+    if (filter.includes(`${field.sql} IS NULL`)) return `A ${without} counts as null too.`;
+    if (filter.includes(guardOf(field.sql)))
+        return optionIn(filter, WAITS) ? `Null cancels the wait, and so does a ${without}.` : '';
+    return optionIn(filter, WAITS) && hasBeenNull(field, message) ? 'Null does not cancel the wait.' : '';
+}
+
+/**
  * What may surprise in a proposal.
  * @param {Menu} menu
  * @param {Item} item
@@ -89,6 +103,7 @@ function cautionFor(menu, item, {topic, filter}) {
             passesOthers &&
             nTopics > nWithField &&
             `It also delivers ${counted(nTopics - nWithField, 'topic')} without ${plainText(field.path)}.`,
+        field && item.compares && nullCaution(field, menu.message, filter),
         excluded && 'With "is not", no element may have this value.',
         isApart && 'Different elements of the list can meet these conditions.',
         mixingCaution(menu, filter),
@@ -105,7 +120,8 @@ function cautionFor(menu, item, {topic, filter}) {
  */
 function hasComparison({field, comparison}, {relation, value, isAny}, filter) {
     const own = field && comparison ? comparisonsOf(partsOf(filter), comparedField(field, comparison, isAny)) : [];
-    return own.some((old) => old.relation == relation && old.value == value);
+    const [sign, constant] = relation == IS_NULL ? ['=', 'null'] : [relation, value];
+    return own.some((old) => old.relation == sign && old.value == constant);
 }
 
 /**

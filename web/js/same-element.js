@@ -45,6 +45,17 @@ function comparedInSql(key, text) {
 /** @param {string} key of a key-value clause */
 const isPathKey = (key) => /^(\$payload|\$)?[.[]/.test(key);
 
+/**
+ * Whether a key-value clause compares JSON values rather than texts.
+ * @param {string} key
+ * @param {string} value
+ */
+const comparesValue = (key, value) => isPathKey(key) || (key == '$payload' && !isNaN(numberIn({value})));
+
+/** Whether a topic's payload is this text in quotes, which only key-value ignores. @param {string} text */
+const isSeenInQuotes = (text) =>
+    [...seen.latest.values()].some((message) => trimmed(textIn(message)) == JSON.stringify(text));
+
 /** The User Properties that are repeated in the last message of some topic. */
 const seenRepeatedNames = () => new Set([...seen.latest.values()].flatMap((message) => [...repeatedNames(message)]));
 
@@ -73,7 +84,8 @@ function keyInSql(key) {
 function clauseInSql(clause) {
     const {name = '', relation = '', value = ''} = comparisonIn(clause, '') ?? {};
     const text = unescapeKv(value);
-    let constant = isPathKey(name) ? comparedInSql(name, text) : inSql(text);
+    let constant = comparesValue(name, text) ? comparedInSql(name, text) : inSql(text);
+    if (name == '$payload' && isSeenInQuotes(text)) constant = inSql(JSON.stringify(text));
     if (isThreshold(relation) || /^\$(qos|payload_bytes|retain)$/.test(name)) constant = text;
     const comparison = `${keyInSql(name)} ${relation.replace('!=', '<>')} ${constant}`;
     return relation && !/\p{C}|%2[3b5]/iu.test(comparison) ? comparison : '';
@@ -82,7 +94,7 @@ function clauseInSql(clause) {
 /** `.v!=5` holds for a word, but `.v <> 5` of SQL does not. @param {string} clause */
 function isNarrowerInSql(clause) {
     const {name = '', relation, value = ''} = comparisonIn(clause, '') ?? {};
-    return relation == '!=' && isPathKey(name) && !comparedInSql(name, unescapeKv(value)).startsWith("'");
+    return relation == '!=' && comparesValue(name, value) && !comparedInSql(name, unescapeKv(value)).startsWith("'");
 }
 
 /** What changes for the user if a filter becomes SQL; '' if nothing does. @param {Parts} parts */
