@@ -7,7 +7,8 @@ import re
 import pytest
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client
 from connection import Connection
-from page import await_counts, browser, open_page, says, start, texts
+from page import await_counts, browser, check_accessibility, open_page, says, start, texts, try_filter
+from webdriver import TAB
 
 pytestmark = pytest.mark.usefixtures('console')
 
@@ -31,6 +32,21 @@ CLICK_WHILE_ASKING = '''const [topic, original] = [arguments[0], ask];
         return original(command, ...rest);
     };
     refresh()'''
+
+# The words of the table that are on two lines.
+BROKEN_WORDS = '''const broken = [], range = new Range();
+    const walker = document.createTreeWalker($('filters-table'), NodeFilter.SHOW_TEXT);
+    for (let node; (node = walker.nextNode());)
+        for (const {0: word, index} of node.data.matchAll(/[a-z\\d]+/gi)) {
+            range.setStart(node, index);
+            range.setEnd(node, index + word.length);
+            if (range.getClientRects().length > 1) broken.push(word);
+        }
+    return broken'''
+
+
+def save_picture(name):
+    browser.save_picture(f'{os.environ["TEST_PICTURES"]}/{name}.png')
 
 
 def test_each_answer_is_about_the_message_that_is_shown():
@@ -135,7 +151,7 @@ def test_a_renamed_field_shows_until_it_is_repaired():
     for width in 390, 1280:
         browser.look(width, 800)
         assert browser.run('return document.documentElement.scrollWidth <= innerWidth')
-        browser.save_picture(f'{os.environ["TEST_PICTURES"]}/unknown-{width}.png')
+        save_picture(f'unknown-{width}')
 
     send([LARGE] * 30)
     says('#filters', 'up to 154')
@@ -151,3 +167,118 @@ def test_a_dead_letter_subscriber_without_letters_is_no_fault():
     browser.click('nav [data-view=filters]')
     says('#filters', 'never matched')
     assert sorted(texts('#filters td.whole')) == ['never matched', 'nothing yet']
+
+
+def subscriber(broker, name, subscription):
+    """A client whose session ends with its connection."""
+    client = Connection(broker.port, name, '', expiry_s=0)
+    client.subscribe(subscription)
+    return client
+
+
+@pytest.mark.parametrize('device', ['pointer', 'keyboard'])
+def test_rows_keep_their_places_but_not_their_old_values(device):
+    broker = start()
+    leaver, stayer = (subscriber(broker, name, 'x?.v>1') for name in ('leaver', 'stayer'))
+    open_page(broker.address + '#filters')
+    browser.click('[data-order=clientid] button')
+    browser.find('[data-order=clientid][aria-sort]')
+    if device == 'pointer':
+        browser.point_at('document.querySelector("#filters td")')
+    else:
+        browser.press(TAB * 7)
+        browser.find('#filters :focus-visible')
+    leaver.disconnect(0)
+    newcomers = [subscriber(broker, name, 'x?.v>1') for name in ('early', 'first')]
+    stayer.subscribe('x?.v>2')
+    Client(broker).publish([('x', '{"v":5}')] * 10)
+    says('#filters', 'leaver x .v>1 This subscription has ended. stayer x .v>2 10 0')
+    says('#waiting-rows', '2 rows to add, 1 row to remove')
+    check_accessibility()
+    save_picture(f'waiting-{device}')
+    Client(broker).publish(
+        [('$CONTROL/subscription-filter/v1', '{"commands":[{"command":"setEnabled","enabled":"bypass"}]}')]
+    )
+    says('#filters', '.v>2 bypassed')
+
+    if device == 'pointer':
+        browser.type('#search', 'early')
+    else:
+        browser.run('document.activeElement.blur()')
+    browser.wait('document.querySelector("#waiting-rows:empty")')
+    assert texts('#filters td:first-child') == ['early', 'first', 'stayer'][: 1 if device == 'pointer' else 3]
+    assert all(client.ping() or client.inbox for client in newcomers)
+
+
+def test_the_table_fits_a_narrow_window_and_breaks_no_word():
+    broker = start()
+    for client, subscription in [
+        ('greenhouse-controller', 'zigbee2mqtt/greenhouse/climate?.temperature<18&.contact=false'),
+        ('mosq_4f9a1c2b7d3e5a6b8c', "application/%2B/device/%2B/event/up?sql:.deviceInfo.deviceName = 'thermometer'"),
+        ('homeassistant', 'tele/%2B/SENSOR?every:1m&mean:.ENERGY.Power'),
+        ('worker-1', '$share/g/basement_water_leak_sensor?.measuredRelativeHumidity>80'),
+        ('worker-2', '$share/g/basement_water_leak_sensor?.measuredRelativeHumidity>80'),
+    ]:
+        broker.subscribe(client, subscription)
+    topic = 'zigbee2mqtt/greenhouse/climate'
+    Client(broker).publish([(topic, '{"temperature":20}'), (topic, '{}')] * 600 + [('tele/a/SENSOR', '{}')] * 2)
+    open_page(broker.address + '#filters')
+    says('#filters', 'never matched')
+    for width in 800, 801, 1050, 1201:
+        browser.look(width, 800)
+        save_picture(f'clients-{width}')
+        assert browser.run('return $("filters-table").scrollWidth <= $("filters-table").clientWidth'), width
+        assert browser.run(BROKEN_WORDS) == [], width
+
+
+def test_the_card_follows_a_client_that_corrects_its_filter_and_leaves():
+    broker = start()
+    Client(broker).publish([('t', '{"v":25}')], retain=True)
+    client = subscriber(broker, 'dev3', 't?.v>20')
+    open_page(broker.address + '#filters')
+    browser.click('#filters a')
+    says('#client-verdict', '✓ passes its filters')
+    assert 'in the editor' not in browser.text('#client-card')
+    client.subscribe('t?.v>30')
+    with pytest.raises(ConnectionError):
+        client.subscribe('t?.v=>30')
+    says('#client-reason', 'The broker refused t?.v=>30')
+    client.subscribe('t?.v>=30')
+    browser.wait('$("tried").innerText.includes(".v>=30") && !$("client-card").innerText.includes("refused")')
+    says('#client-card', '– held back')
+    says('#client-card', 'not the one in the editor')
+    save_picture('card-corrected')
+    client.disconnect(0)
+    says('#client-verdict', '– the client has left')
+    assert not re.search('refused|username', browser.text('#client-card'))
+    save_picture('card-left')
+
+
+def test_a_refused_prefix_is_not_corrected_by_its_neighbour():
+    broker = start()
+    broker.subscribe('panel', '?.v=>20/t', '?.v<5/t')
+    Client(broker).publish([('t', '{"v":25}')], retain=True)
+    open_page(broker.address + '#topic=t&client=panel')
+    says('#client-verdict', '– held back, and the client is offline')
+    says('#client-reason', 'The broker refused ?.v=>20/t')
+
+
+def test_letter_case_is_named_if_it_is_the_only_obstacle():
+    broker = start()
+    broker.subscribe('lamp', 't?.state=on')
+    note = ".state is 'ON', and the filter has that in another letter case"
+    open_page(broker.address + '#topic=t&filter=.state=on&client=lamp', as_tree=True)
+    await_counts()
+    publisher = Client(broker)
+    publisher.publish([('t', '{"state":"ON","p":1}')])
+    says('#tried', note)
+    says('#summary', note)
+    publisher.publish([('t', '{"state":"OFF","p":1}')])
+    says('#payload', 'OFF')
+    says('#summary', 'Nothing has matched: ' + note)
+    save_picture('letter-case')
+    for filter_, is_named in ("sql:.state = 'on'", True), ('.state=on&.p>5', False), ('.state=ON', False):
+        try_filter('t', filter_)
+        browser.wait(f'replay?.expression == {filter_!r} && replay.live.all == 2')
+        browser.run('return showTry()')
+        assert ('letter case' in browser.text('#summary')) == is_named, filter_

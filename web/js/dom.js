@@ -205,12 +205,15 @@ const MAX_BREAKS = 20;
  * @param {string} topic
  * @returns {Child[]}
  */
-function breakable(topic) {
-    const levels = topic.split(/(?<=\/)/, MAX_BREAKS);
+function breakable(topic, joints = /(?<=\/)/) {
+    const levels = topic.split(joints, MAX_BREAKS);
     const rest = topic.slice(levels.join('').length);
     const spans = levels.map((level) => make(level.length <= MAX_SHORT_LEVEL ? 'span.level' : 'span', level));
     return [...spans.flatMap((span) => [span, make('wbr')]), rest];
 }
+
+/** The same for a filter or a client ID, whose lines break between words. @param {string} text */
+const breakableText = (text) => breakable(text, /(?<=[ &,/_:]|\w-)|(?<=[^\s<>!=])(?=[<>!=])|(?<=\w)(?=\.\D)/);
 
 /** @param {number} share from 0 to 1 */
 const shareBar = (share) => make('span.share', make('i', {style: `width: ${100 * share}%`}));

@@ -122,15 +122,16 @@ const readableFilter = (expression) => expression.replace(/^((?:(?!sql:|tag:)[^&
 const addressOf = (topic, filter, hasPrefix, client) =>
     '#' + new URLSearchParams({topic, filter, ...(hasPrefix && {first: 'true'}), ...(client && {client})});
 
+/** A client's filter for the editor. A prefix keeps the client's spelling. @param {Listed} subscription */
+const filterOfListed = ({expression, prefix = ''}) => splitSubscription(prefix)?.[1] ?? readableFilter(expression);
+
 /**
- * A link that tries a client's subscription, in the client's spelling.
+ * A link that tries a client's subscription.
  * @param {Listed} subscription
  * @param {string} [client]
  */
-function addressOfListed({topic, expression, prefix}, client) {
-    const [, filter = readableFilter(expression)] = splitSubscription(prefix ?? '') ?? [];
-    return addressOf(topic, filter, prefix !== undefined, client);
-}
+const addressOfListed = (subscription, client) =>
+    addressOf(subscription.topic, filterOfListed(subscription), subscription.prefix !== undefined, client);
 
 /**
  * The API locates an error in bytes. Returns the index of its first piece, and of the one after its last.
