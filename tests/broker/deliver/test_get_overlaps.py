@@ -63,6 +63,13 @@ def test_no_value_arrives_in_place_of_another():
     check(broker, '%23?get:.t&.h=40', [both], [b'5', b'5'])
 
 
+def test_a_deletion_does_not_get_the_value_of_another_subscription():
+    broker = PluginBroker()
+    client = broker.add_client('c', GET, '%23?get:$topic[1]')
+    broker.publisher.publish('home/k', b'', qos=1, retain=True)
+    assert payloads(client) == [b'', b'']
+
+
 def test_a_subscription_that_does_not_take_the_message_changes_nothing():
     broker = PluginBroker()
     for other in IDLE:
