@@ -159,7 +159,7 @@ COMPARISONS = [
     *((c.text, c.field, c.kind) for c in compare.CLAUSES),
     *(('sql:' + c.text, c.field, c.kind) for c in compare.SQL),
 ]
-BEFORE_A_COMPARISON = ['', 'becomes&', 'becomes:10s&', 'silent:10s&', 'becomes:10s&per:.id,history&']
+BEFORE_A_COMPARISON = ['', 'becomes&', 'becomes:10s&', 'silent:10s&', 'becomes:10s&per:.id,$topic[0]&']
 
 
 class Filter(NamedTuple):
@@ -195,7 +195,7 @@ def choose_history(random: Random, number: int, field: str, odd: str) -> History
         payload = sent.get(
             '$payload', '{' + ','.join(f'"{name[1:]}":{value}' for name, value in sent.items() if name[0] == '.') + '}'
         )
-        properties = {'history': str(number)} | {name: value for name, value in sent.items() if name == 'room'}
+        properties = {name: value for name, value in sent.items() if name == 'room'}
         topic = f'{number}/{random.choice("aaaaab")}'
         lines.append(record(at_ms, topic, payload.replace(EMPTY_RETAINED, ''), properties, payload == EMPTY_RETAINED))
     return History(field, odd, lines)
@@ -204,7 +204,9 @@ def choose_history(random: Random, number: int, field: str, odd: str) -> History
 def choose_filter(random: Random) -> Filter:
     options = compare.choose_options(random)
     options = replace(
-        options, expression=compare.choose_expression(random, options), per=options.per and (*options.per, 'history')
+        options,
+        expression=compare.choose_expression(random, options),
+        per=options.per and tuple(dict.fromkeys([*options.per, '$topic[0]'])),
     )
     return Filter(
         compare.write_filter(options, random), {(c.field, c.kind) for _, c, _ in comparisons(options.expression)}

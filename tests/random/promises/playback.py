@@ -31,7 +31,9 @@ class Playback:
         self.alarms: list[list[Alarm]] = [[] for _ in lives]
         self.n_reports = [0] * len(lives)
         self.slot = 0
-        self.broker = Broker(f'upgrade_outgoing_qos true\nglobal_plugin {plugin}\n', 'mosquitto.db')
+        self.broker = Broker(
+            f'upgrade_outgoing_qos true\nglobal_plugin {plugin}\nplugin_opt_per_topic false\n', 'mosquitto.db'
+        )
 
     def play(self, n_slots: int, interruption: Interruption | None = None) -> list[list[Alarm]]:
         """Returns the alarms of each life."""
