@@ -78,6 +78,7 @@ def test_silent_reports_a_host_only_if_asked():
     rows = {
         '%23?silent:1s': others,
         'spBv1.0/%2B/%23?silent:1s': others[:1],
+        'spBv1.0/%23?silent:1s&$topic[1]!=STATE': [],
         'spBv1.0/STATE/%2B?silent:1s': [host],
         'spBv1.0/%2B/scada?silent:1s': [host],
         'site/spBv1.0/%2B/%2B?silent:1s': [mounted],
