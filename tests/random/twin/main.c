@@ -47,14 +47,14 @@ static const struct mix mixes[] = {
     {"database", DATABASE | SHARES | SESSIONS | WILLS},
     {"sqlite", SQLITE | SHARES | SESSIONS | WILLS},
     {"late-database", LATE | DATABASE | SHARES | SESSIONS | WILLS},
-    {"late-sqlite", LATE | SQLITE | SHARES | SESSIONS | WILLS},
+    {"late-sqlite", QUEUES | LATE | SQLITE | SHARES | SESSIONS | WILLS},
     {"expiry", EXPIRY | SQLITE | SHARES | SESSIONS | WILLS},
     {"no-state", FORGETS | SQLITE | SHARES | SESSIONS | WILLS},
     {"no-state-crowd", CROWD | FORGETS | SQLITE | SHARES | SESSIONS | WILLS},
     {"visits", VISITS | EXPIRY | SQLITE | SHARES | SESSIONS | WILLS},
     {"kicks", KICKS | SHARES | SESSIONS | WILLS},
     {"roles", ROLES | SHARES | SESSIONS},
-    {"roles-database", ROLES | DATABASE | SHARES | SESSIONS},
+    {"roles-database", QUEUES | ROLES | DATABASE | SHARES | SESSIONS},
     {"roles-sqlite", ROLES | SQLITE | SHARES | SESSIONS},
     {"plugins", PUBLISHES | ADDS | SHARES | SESSIONS | WILLS},
     {"turns", TURNS | RETAINED | FILTERS_RETAINED | SHARES | SESSIONS | WILLS},
@@ -342,7 +342,7 @@ static void print_counts(void) {
             "%8zu  with a prefix, %zu of them beside another subscription to their topic filter",
             run.prefixed, run.colliding);
     }
-    if (has(SHARES)) {
+    if (has(QUEUES)) {
         test_note("%8zu  wanted by several filters of one share name", run.contested);
     }
     if (run.is_indexed) {
