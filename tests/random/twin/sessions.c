@@ -154,6 +154,7 @@ static void finish_connect(struct move *move) {
     pair->clean = move->wishes.clean;
     pair->kept = move->wishes.kept;
     pair->will = move->wishes.will;
+    run.messages[pair->will].is_will = pair->will != 0;
     pair->will_waits = move->wishes.will_waits;
     pair->had_delayed_will =
         move->wishes.will_waits || (pair->had_delayed_will && (present || !pair->kept));
