@@ -24,7 +24,8 @@ def test_it_applies_at_once_and_is_saved_later():
         check([broker.add_client(name, 'a/1') for name in ('first', 'after-the-failure')])
     finally:
         resource.prlimit(broker.process.pid, resource.RLIMIT_FSIZE, unlimited)
-    broker.wait(3)
+    while 'can be written again' not in broker.log():
+        broker.wait(1)
     broker.save()
     broker.restart(crashes=True)
     check([broker.add_client(name) for name in ('first', 'after-the-failure')])
