@@ -134,7 +134,7 @@ def test_no_order_is_lost_when_one_publisher_of_three_changes(shop):
     shop.start_service()
     collect(connect())
 
-    assert (len(large), len(got['plain'])) == (540, 360)
+    assert (len(large), len(got['plain'])) == (450, 300)
     assert got['plain'] == [order for order in large if order not in changed]
     assert sorted(got['in-doubt']) == sorted({*large, *changed})
     assert shop.alerts()

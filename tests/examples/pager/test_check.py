@@ -95,7 +95,9 @@ def a_watchdog_that_has_fired():
 
 
 def warnings():
-    broker, _ = start('plugin_opt_max_topics_per_client 2\n', subscribe=f'{LEAKS}\n{WATCHDOG}')
+    broker, _ = start(
+        'plugin_opt_max_topics_per_client 2\nplugin_opt_max_payload_bytes 65536\n', subscribe=f'{LEAKS}\n{WATCHDOG}'
+    )
     broker.report(1, 'x' * 70_000)
     expect_result(broker, 'WARNING: messages/payloadTooLong', TEST='')
     for number in range(5):
