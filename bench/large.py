@@ -70,7 +70,7 @@ LOADS = {
     'like': Load(string('é'), each("sql:.a LIKE '%25a_b{}%25'")),
     'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
     'letters': Load(NESTED, nested("sql:LOWER({}) = 'x'", 30) + nested("sql:UPPER({}) CONTAINS 'x'", 16)),
-    'zeros': Load(string('0', tail='1' * 30), each('&'.join(['.a<' + '1' * 27 + '{}'] * 100), 90)),
+    'zeros': Load(string('0', tail='1' * 30), each(('.a<' + '2' * 27 + '{}&') * 100 + '.x=1', 90)),
     'digests': Load(DIGITS, each('silent:1h&changed&except:.x{}')),
 }
 
