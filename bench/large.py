@@ -93,7 +93,7 @@ def measure(arguments: argparse.Namespace, name: str, size: int) -> tuple[float,
         seconds = max(broker.publish([message]) for _ in range(2)) / 1e6
         broker.expect(0)
         status = Path(f'/proc/{broker.processes[0].pid}/status').read_text()
-        return seconds, int(re.findall(r'VmHWM:\s*(\d+)', status)[0]) >> 10
+    return seconds, int(re.findall(r'VmHWM:\s*(\d+)', status)[0]) >> 10
 
 
 def report(arguments: argparse.Namespace, name: str) -> bool:
