@@ -15,7 +15,7 @@ import pytest
 from cases import to_close
 from production import FOR_WORKERS
 from seed import IS_LONG
-from worker import CATCH_ALL, END_SESSION, PROGRAM, TELLS_IDLE, Site, Worker
+from worker import CATCH_ALL, PROGRAM, TELLS_IDLE, Site, Worker
 
 SMALL, SMALL_WIDENED, LARGE, LARGE_NARROWED = manual.code_spans(manual.example('workers-divide'))
 PREFIXED = '$share/workers/?.amount>100/orders'

@@ -17,7 +17,7 @@ import mqtt
 import pytest
 from cases import to_close
 from connection import PATIENCE_S
-from production import FOR_WORKERS, PATH
+from production import PATH
 from seed import IS_LONG
 from worker import (
     CATCH_ALL,
