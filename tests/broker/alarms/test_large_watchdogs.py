@@ -69,3 +69,16 @@ def test_a_start_without_memory_for_the_watchdogs_fails_and_changes_nothing(stor
     assert all(path.read_bytes() == content for path, content in saved.items())
     broker.start()
     assert alarms(broker, 'c') == [f'camera/{i}' for i in range(8)]
+
+
+def test_a_lower_limit_lets_it_start_with_some_watchdogs_as_the_error_says():
+    broker = PluginBroker()
+    broker.add_client('c', 'camera/%2B?silent:1m')
+    for i in range(8):
+        broker.publisher.publish(f'camera/{i}', b'on', properties=[('image', 'x' * 60_000)] * 5)
+    broker.stop()
+    broker.configuration += 'memory_limit 2000000\n'
+    assert not broker.try_start() and broker.process.wait() == 1
+    broker.configuration += 'plugin_opt_max_waiting_bytes_per_client 400000\n'
+    broker.start()
+    assert len(alarms(broker, 'c')) == 1
