@@ -64,9 +64,13 @@ static bool holds_for_each(const struct sf_filter *rule, const uint32_t *slots,
     return n > 0;
 }
 
+bool sf_message_has_repeats(const struct sf_message *message) {
+    return message->n_earlier > 0;
+}
+
 enum sf_truth sf_eval_each_value(const struct sf_filter *rule, struct sf_message *message,
                                  const uint32_t *slots) {
-    if (message->n_earlier == 0 || !sf_message_is_bound(message)) {
+    if (!sf_message_is_bound(message)) {
         return sf_eval(rule, message);
     }
     return holds_for_each(rule, slots, message, SF_MAX_COMBINATIONS) ? SF_TRUE : SF_FALSE;
