@@ -230,10 +230,39 @@ static void test_the_list_of_watched_topics_is_whole_or_missing(void) {
     }
 }
 
+/* Returns the ms within which the plugin wants the next TICK; 0: it has no deadline. */
+static long tick_after(long ms) {
+    world.more_ms += ms;
+    struct mosquitto_evt_tick tick = {.now_s = world.now_s};
+    broker_call(MOSQ_EVT_TICK, &tick);
+    return tick.next_ms;
+}
+
+/* A broker without WebSockets would otherwise sleep for seconds, and keep the buffers. */
+static void test_a_long_payload_wakes_the_broker_to_free_its_buffers(void) {
+    enum { ALL = 4 }; /* a text */
+    static char payload[100000];
+    world_load("notes", "none");
+    set(0, ALL, 1);
+    publish_all();
+    for (int i = 0; i < 10; i++) { /* until the plugin rests */
+        world_tick();
+    }
+    REQUIRE(tick_after(0) == 0, "%s", "it has other work");
+    const struct mosquitto_evt_acl_check message = {
+        .topic = "a/b", .payload = payload, .payloadlen = sizeof payload};
+    broker.after_read = NULL;
+    broker_publish(NULL, &message);
+    const long due_ms = tick_after(0);
+    CHECK(due_ms > 0 && due_ms < 1000, "%ld ms", due_ms);
+    CHECK(tick_after(due_ms) == 0, "%s", "it goes on waking the broker");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_changes),
         TEST(test_repairs),
+        TEST(test_a_long_payload_wakes_the_broker_to_free_its_buffers),
         TEST(test_a_new_session_gets_nothing_that_a_repair_left_out),
         TEST(test_a_topic_that_is_longer_than_all_before),
         TEST(test_the_self_check_passes_at_its_second_try),
