@@ -27,7 +27,7 @@ const OPTIONS = {
     'min:': ['the lowest value in the time of every:', 'the minimum of …'],
     'only:': ['only changes of these fields wait for every:', 'only changes of … wait'],
     partial: ['fields come in separate messages', 'fields come separately'],
-    'per:': ['for each value of these fields, not for each topic', 'for each …'],
+    'per:': ['separately for each value of these fields', 'for each …'],
     'refresh:': ['repeat an unchanged value or an alarm after this time', 'again after …'],
     'silent:': ['when no message has come for this time', 'warn when quiet for …'],
     'skip:first': ['becomes raises no alarm at the start', 'not at the start'],
