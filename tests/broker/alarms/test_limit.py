@@ -40,6 +40,30 @@ def test_the_larger_table_makes_room():
     assert count(client, 'm') == 2
 
 
+@pytest.mark.parametrize('orders', ['changed', 'changed&per:$topic[1]'])
+@pytest.mark.parametrize('options', ['partial&.a=1&.b=1', 'skip:first&sql:.a=0 OR .b=1'])
+def test_order_numbers_do_not_evict_what_an_alarm_knows_of_its_ids(options, orders):
+    broker = PluginBroker(LIMITS[0])
+    client = broker.add_client('c', f'order/%2B?{orders}', f'm/%2B?becomes&per:$topic[1]&{options}')
+    report(broker, 'm', LIMIT - 5, b'{"a":1,"b":0}')
+    report(broker, 'order', LIMIT)
+    report(broker, 'm', LIMIT - 5, b'{"b":1}')
+    assert count(client, 'm') == LIMIT - 5
+
+
+def test_ever_new_ids_make_room_for_themselves_and_for_other_alarms():
+    broker = PluginBroker(LIMITS[0])
+    alarms = 'job/%2B?becomes&partial&per:$topic[1]&.a=1&.b=1', 'door/%2B?becomes&per:$topic[1]&.a=1', 'w/%2B?silent:1s'
+    client = broker.add_client('c', *alarms)
+    report(broker, 'door', 3)
+    report(broker, 'job', 2 * LIMIT)
+    report(broker, 'w', 2)
+    report(broker, 'door', 3)
+    broker.publisher.publish(f'job/{2 * LIMIT - 1}', b'{"b":1}')
+    broker.wait(2)
+    assert [each.topic.split('/')[0] for each in client.messages()] == ['door'] * 3 + ['job'] + ['w'] * 2
+
+
 @pytest.mark.parametrize(
     'options, before, after',
     [
