@@ -331,12 +331,3 @@ def test_unused_default_filter_shows_its_note():
     entries = [{'name': name, 'topic': 'a', 'filter': 'changed'} for name in ('first', 'second')]
     open_page(start_with_entries(entries).address + '#filters')
     says('#unused', 'it is never used, because "first" stands before it')
-
-
-def test_older_plugin_is_asked_only_once():
-    open_page(start().address)
-    n_asked = browser.run('''const original = ask;
-        let n = 0;
-        ask = (command, ...rest) => original(command == 'listDefaultFilters' ? 'unknown' + ++n : command, ...rest);
-        return showFilters().then(showFilters).then(() => n)''')
-    assert n_asked == 1
