@@ -308,7 +308,7 @@ class Side(Fleet):
         path = self.folder / 'subscription-filter.jsonl'
         fate, state = self.chance.choice(['kept'] * 6 + ['lost', 'old']), path.read_text()
         if fate == 'lost':
-            path.unlink()
+            path.write_text('{"subscription-filter":4}\n')  # as the refused start advises
         elif fate == 'old':
             path.write_text(self.old_state or state)
         self.old_state = state
