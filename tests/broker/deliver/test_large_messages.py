@@ -146,6 +146,15 @@ def leave_memory(broker, mb):
     resource.prlimit(broker.process.pid, resource.RLIMIT_AS, (limit, resource.RLIM_INFINITY))
 
 
+def await_shrinking(broker, before):
+    large = address_space(broker) - before
+    broker.pass_time(900)
+    end = time.monotonic() + 60
+    while address_space(broker) - before > large / 4:
+        assert time.monotonic() < end
+        time.sleep(0.01)
+
+
 @pytest.mark.parametrize(
     'topic, message', [('t', samples(990000, 1)), ('p', track(100000, 1))], ids=['JSON', 'decoded']
 )
@@ -156,12 +165,18 @@ def test_an_idle_broker_frees_large_buffers(topic, message):
     before = address_space(broker)
     broker.publisher.publish(topic, message)
     broker.settle()
-    large = address_space(broker) - before
-    broker.pass_time(900)
-    end = time.monotonic() + 60
-    while address_space(broker) - before > large / 4:
-        assert time.monotonic() < end
-        time.sleep(0.01)
+    await_shrinking(broker, before)
+
+
+def test_an_idle_broker_frees_the_values_of_queued_messages():
+    broker = PluginBroker()
+    broker.add_client('c', 't?get:.image').leave()
+    broker.publisher.publish('t', *[image(250000, i) for i in range(7)], qos=1)
+    broker.wait(1)
+    broker.wait(1)
+    before = address_space(broker)
+    assert len(broker.add_client('c').messages()) == 7
+    await_shrinking(broker, before)
 
 
 def test_the_log_names_a_lack_of_memory():
