@@ -702,9 +702,26 @@ const cases = {
                 "Replace it: press?becomes:1m&sql:.error IS NOT NULL AND .error = 'hot'",
                 `One or the other: press?becomes:1m&sql:.error IS NOT NULL AND (.error = 'jam' OR .error = 'hot')`,
                 'New alarm: press?becomes&.error=hot']],
-            /* With the guard, an idle machine would finish after each null, and a message without .job would cancel. */
+            /* With a guard, an idle machine would finish after each null. */
             ['#?', 'press .power', 'finished', {}, 'press?becomes:3m&skip:first&.power<2'],
-            ['#?', 'pump .job', 'lasted', {relation: '=', value: 'fill'}, 'pump?becomes:10m&.job=fill'],
+        ]);
+    },
+    'a message without the field does not cancel that wait': () => {
+        const FILL = `$payload NOT CONTAINS '"job":null' AND .job = 'fill'`;
+        const fill = {relation: '=', value: 'fill'};
+        publish('lathe/a', '{"stop": null}');
+        for (const payload of ['{"rpm": 1}', '{"stop": "hot"}']) publish('lathe/b', payload);
+        for (const payload of ['{"tool":{"wear":null}}', '{"wear":null}']) publish('drill', payload);
+        // prettier-ignore
+        checkExamples([
+            ['#?', 'pump .job', 'lasted', fill, `pump?becomes:10m&sql:${FILL}`],
+            [`pump?becomes:1m&sql:${FILL}`, 'pump .job', 'lasted', {amount: '5s'}, `pump?becomes:5s&sql:${FILL}`],
+            ['pump?becomes:1m&partial&.job=fill&.bar>2', 'pump .job', 'lasted', {},
+                `pump?becomes:1m&partial&sql:${FILL} AND .bar > 2`],
+            ['lathe/+?', 'lathe/a .stop', 'lasted', {...fill, topic: 'lathe/+'},
+                `lathe/+?becomes:10m&sql:$payload NOT CONTAINS '"stop": null' AND .stop = 'fill'`],
+            /* The null of .tool.wear has the same text. */
+            ['#?', 'drill .wear', 'lasted', fill, 'drill?becomes:10m&.wear=fill'],
         ]);
     },
     'the same element of a list': checkSameElement,
@@ -723,7 +740,7 @@ function pick(list) {
 
 /** A reader of its own, for the simple filters that the menus write. */
 function read(filter) {
-    const [head, sql] = filter.replace(/ANY\(|[()]/g, '').split(/(?:^|&)sql:/);
+    const [head, sql] = filter.replace(/ANY\(|[()]|\$payload NOT CONTAINS '.*?' AND /g, '').split(/(?:^|&)sql:/);
     const clauses = head.split('&').filter(Boolean);
     const written = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(/ AND | OR /) ?? [])].map(
         (text) => {

@@ -693,3 +693,13 @@ def test_a_fault_that_null_has_ended_raises_no_timed_alarm() -> None:
     browser.save_picture(f'{os.environ["TEST_PICTURES"]}/menu-null-lasted.png')
     user.choose('lasted')
     check_steps(start(), user.copy(), [([healthy, jam], 1, []), ([healthy], 700, []), ([jam], 700, [jam])])
+
+
+def test_only_null_cancels_the_wait_on_a_topic_with_other_messages() -> None:
+    jam, healthy, other = (('press', payload) for payload in ('{"error":"jam"}', '{"error":null}', '{"bar":2}'))
+    open_house([other, healthy])
+    user = Mouse()
+    user.value('press', 'error: null')
+    user.type('#threshold', 'jam')
+    user.choose('lasted')
+    check_steps(start(), user.copy(), [([jam, healthy, other], 700, []), ([jam, other], 700, [jam])])

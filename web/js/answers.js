@@ -176,7 +176,7 @@ function proposalsFor(menu, item, boxes) {
     const guarded = (/** @type {Proposal} */ proposal) => {
         const {name, filter, hasIf} = proposal;
         const kept = name == 'new' ? [] : guardsIn(menu.filter);
-        const needed = item.compares || hasIf ? neededGuards(filter, menu.message) : [];
+        const needed = item.compares || hasIf ? neededGuards(proposal, menu.message) : [];
         return {...proposal, filter: withGuards(filter, [...kept, ...needed])};
     };
     const outcome = unguardedProposals({...menu, filter: withoutGuards(menu.filter)}, item, boxes);

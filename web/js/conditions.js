@@ -124,6 +124,9 @@ function outsideParentheses(expression) {
  */
 const optionIn = (filter, pattern) => partsOf(filter).options.find((option) => pattern.test(option));
 
+/** With `partial`, devices send their fields in separate messages, so a missing one is no fault. @param {string} filter */
+const expectsMissing = (filter) => Boolean(optionIn(filter, /^partial/));
+
 /**
  * @param {string} option
  * @returns {[amount: number, unit: string] | undefined}

@@ -81,6 +81,7 @@ function nullCaution(field, message, filter) {
     if (filter.includes(`${field.sql} IS NULL`)) return `A ${without} counts as null too.`;
     if (filter.includes(guardOf(field.sql)))
         return optionIn(filter, WAITS) ? `Null cancels the wait, and so does a ${without}.` : '';
+    if (guardsIn(filter).some((guard) => isGuardOf(guard, field.sql, filter))) return '';
     return optionIn(filter, WAITS) && hasBeenNull(field, message) ? 'Null does not cancel the wait.' : '';
 }
 
