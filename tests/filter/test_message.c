@@ -341,8 +341,8 @@ static void test_256_names_are_all_seen(void) {
 /* Such a function is calculated once, like any other. */
 static void test_functions_without_a_result(void) {
     open_fixture();
-    const struct sf_filter *filter = compile("sql:LENGTH(a) IS NULL AND LOWER(a) IS NULL");
-    const size_t bytes = 1 << 20; /* functions take as much as a payload can have */
+    const struct sf_filter *filter = compile("sql:FLOOR(a) IS NULL AND EPOCH(a) IS NULL");
+    const size_t bytes = 1 << 20;
     char *text = calloc(1, bytes);
     REQUIRE(text != NULL, "%zu", bytes);
     for (int round = 0; round < 2; round++) {
@@ -355,7 +355,7 @@ static void test_functions_without_a_result(void) {
             REQUIRE(n_calculations == 2, "%u calculations of two functions", n_calculations);
         }
         reset();
-        sf_message_add(fixture.message, "a", 1, text, 5);
+        sf_message_add(fixture.message, "a", 1, "1798617600", 10);
         CHECK(sf_eval(filter, fixture.message) == SF_FALSE, "%s", "the text before counts");
     }
     free(text);
