@@ -23,7 +23,7 @@ class Site(PluginBroker):
         return self.control('getStats')['problems']
 
     def deliver(self, names):
-        """What each of these clients gets of a message that matches, and one that does not."""
+        """What each of these clients gets of a message that matches FILTER, and one that does not."""
         clients = {name: self.add_client(name) for name in names}
         self.publisher.publish('t', MATCH, b'{"a":-1}', qos=1)
         got = {name: [(m.topic, m.payload) for m in client.messages()] for name, client in clients.items()}
@@ -41,7 +41,7 @@ def test_filters_work_again_with_the_former_setting(config):
         'second': [f'?{FILTER}/t', f'?{FILTER}0/t', '?$payload_bytes=7/t'],
         'value': [f'?get:.a&{FILTER}/t'],
         'member': [f'$share/g/t?{FILTER}'],
-        'other': [f'$share/g/t?{FILTER}.5'],
+        'other': ['$share/g/t?sql:.a < 0'],
         'named': [f'$share/?{FILTER}/t'],
         'right': ['t?$payload_bytes=7'],
     }
