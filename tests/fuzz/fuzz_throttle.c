@@ -143,8 +143,9 @@ static void wait_until(uint64_t now_ms) {
 
 static void take_message(const char *text, size_t bytes) {
     size_t topic_bytes = bytes > 0 ? 1 : 0;
+    const char topic[] = {(char)(bytes > 0 ? text[0] : '\0'), '\0'};
     struct throttle_message message = {
-        .topic = text,
+        .topic = topic,
         .topic_bytes = topic_bytes,
         .payload = text + topic_bytes,
         .payload_bytes = bytes - topic_bytes,
