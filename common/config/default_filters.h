@@ -34,6 +34,7 @@ struct default_filters {
     struct sf_message *client; /* has the names of the client that `for_client` is evaluated for */
     json_t *names;             /* for entry_find */
     struct topic_tree *by_topic;
+    bool reads_client; /* an entry has `for_client` */
     size_t n;
     struct default_filter list[]; /* in the order of the file */
 };
