@@ -12,25 +12,23 @@ static bool is_directly_below(const char *topic, const char *levels) {
            (end == bytes || topic[end - bytes - 1] == '/');
 }
 
-enum sparkplug_role sparkplug_role_of(const char *topic, struct sf_text payload) {
+enum sparkplug_role sparkplug_role_of(const char *topic) {
     static const enum sparkplug_role roles[] = {
         [SPARKPLUG_DATA] = SPARKPLUG_ROLE_DATA,
         [SPARKPLUG_BIRTH] = SPARKPLUG_ROLE_BIRTH,
         [SPARKPLUG_CMD] = SPARKPLUG_ROLE_COMMAND,
         [SPARKPLUG_DEATH] = SPARKPLUG_ROLE_DEATH,
     };
-    if (formats_may_be_sparkplug(topic)) {
-        struct sparkplug_topic read;
-        if (sparkplug_read_topic(topic, &read)) {
-            return read.is_certificate ? SPARKPLUG_ROLE_NONE : roles[read.verb];
-        }
-        if (is_directly_below(topic, "spBv1.0/STATE") ||
-            (is_directly_below(topic, "spBv1.0/+") && strchr(topic, '#') == NULL)) {
-            return SPARKPLUG_ROLE_HOST_STATE;
-        }
+    if (!formats_may_be_sparkplug(topic)) {
+        return SPARKPLUG_ROLE_NONE;
     }
-    const bool is_state = sf_text_equal(payload, sf_text_of("ONLINE")) || sf_text_equal(payload, sf_text_of("OFFLINE"));
-    return is_state && is_directly_below(topic, "STATE") ? SPARKPLUG_ROLE_HOST_STATE : SPARKPLUG_ROLE_NONE;
+    struct sparkplug_topic read;
+    if (sparkplug_read_topic(topic, &read)) {
+        return read.is_certificate ? SPARKPLUG_ROLE_NONE : roles[read.verb];
+    }
+    const bool is_state = is_directly_below(topic, "spBv1.0/STATE") ||
+                          (is_directly_below(topic, "spBv1.0/+") && strchr(topic, '#') == NULL);
+    return is_state ? SPARKPLUG_ROLE_HOST_STATE : SPARKPLUG_ROLE_NONE;
 }
 
 struct sf_text sparkplug_data_topic(const char *topic, char room[BIRTH_TOPIC_BYTES]) {

@@ -19,9 +19,9 @@ enum sparkplug_role {
     SPARKPLUG_ROLE_HOST_STATE,
 };
 
-/* The role of a message. `payload` matters only for the STATE/<host> of Sparkplug 2.2, which lacks the level spBv1.0.
- * A topic filter such as spBv1.0/+/NCMD/# or spBv1.0/+/scada has the role of the topics that it selects. */
-enum sparkplug_role sparkplug_role_of(const char *topic, struct sf_text payload);
+/* The role of a topic. A topic filter such as spBv1.0/+/NCMD/# or spBv1.0/+/scada has the role of the topics that it
+ * selects. The STATE/<host> of Sparkplug 2.2 has none: an ordinary device may use it, and would lose its watchdog. */
+enum sparkplug_role sparkplug_role_of(const char *topic);
 
 static inline bool sparkplug_is_birth_or_death(enum sparkplug_role role) {
     return role == SPARKPLUG_ROLE_BIRTH || role == SPARKPLUG_ROLE_DEATH;

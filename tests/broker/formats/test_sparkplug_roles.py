@@ -73,8 +73,8 @@ def test_a_birth_that_an_earlier_version_has_deferred_arrives():
 
 
 def test_silent_reports_a_host_only_if_asked():
-    host, mounted, old = 'spBv1.0/STATE/scada', 'site/spBv1.0/STATE/scada', 'site/STATE/scada'
-    others = ['spBv1.0/STATE/NDATA/n', 'tele/plug/STATE', 'tele/STATE/plug']
+    host, mounted = 'spBv1.0/STATE/scada', 'site/spBv1.0/STATE/scada'
+    others = ['spBv1.0/STATE/NDATA/n', 'tele/plug/STATE', 'Barn/STATE/pump', 'STATE/pump']
     rows = {
         '%23?silent:1s': others,
         'spBv1.0/%2B/%23?silent:1s': others[:1],
@@ -82,12 +82,11 @@ def test_silent_reports_a_host_only_if_asked():
         'spBv1.0/STATE/%2B?silent:1s': [host],
         'spBv1.0/%2B/scada?silent:1s': [host],
         'site/spBv1.0/%2B/%2B?silent:1s': [mounted],
-        'site/STATE/%2B?silent:1s': [old],
-        'site/%23?silent:1s&$topic[-2]=STATE': [mounted, old],
+        'site/%23?silent:1s&$topic[-2]=STATE': [mounted],
     }
     broker = PluginBroker()
     clients = {text: broker.add_client(f'c{i}', text) for i, text in enumerate(rows)}
-    for topic in [host, mounted, old, *others]:
-        broker.publisher.publish(topic, b'ONLINE' if topic == old else json.dumps({'online': True}).encode())
+    for topic in [host, mounted, *others]:
+        broker.publisher.publish(topic, b'ONLINE' if topic in others else json.dumps({'online': True}).encode())
     broker.wait(2)
     assert {text: [each.topic for each in client.messages()] for text, client in clients.items()} == rows
