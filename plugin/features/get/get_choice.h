@@ -14,6 +14,7 @@
 #ifndef PLUGIN_GET_CHOICE_H
 #define PLUGIN_GET_CHOICE_H
 
+#include "common/util/map.h"
 #include "common/util/text_buffer.h"
 #include "plugin/core/deliver/delivery.h"
 
@@ -41,6 +42,11 @@ struct get_choice {
     struct wishes by_topic;
     struct wishes by_message;
     bool has_by_message;
+
+    /* The copies of several clients can alternate, which ends the answers above at each copy. So each filter's result
+     * for the message is kept too. */
+    struct map results;      /* filter -> whether it may have let the message through */
+    uint64_t results_change; /* the subscriptions' `changes` for which `results` is valid; 0: it is not */
 };
 
 void get_choice_deinit(struct get_choice *choice);
@@ -56,6 +62,7 @@ struct wishes get_choice_by_message(struct get_choice *choice, struct session *s
 /* The next copy is of another message. */
 static inline void get_choice_forget_message(struct get_choice *choice) {
     choice->has_by_message = false;
+    choice->results_change = 0;
 }
 
 /* Whether the subscription is a watchdog, and a message with these properties is an ordinary report. A watchdog sends

@@ -86,6 +86,28 @@ def test_equal_payloads_with_other_properties():
     assert payloads(broker.add_client('c')) == [SHUT, SHUT, b'5', SHUT, SHUT]
 
 
+def test_equal_messages_for_a_replaced_filter():
+    broker = PluginBroker()
+    client = broker.add_client('c', GET, 'x?.door=open')
+    for door in 'open', 'shut', 'ajar', 'shut':
+        client.subscribe(f'%23?.door={door}&.t>0', 1)
+        broker.publisher.publish('home/k', SHUT, qos=1)
+        assert payloads(client) == ([SHUT, SHUT] if door == 'shut' else [b'5'])
+
+
+def test_clients_whose_copies_alternate_do_not_stall_the_broker():
+    """If each of the 3,600 copies ran the searches again, this message would take minutes."""
+    broker = PluginBroker()
+    searches = ' OR '.join(f'ANY(.l[*] * {factor} > 900)' for factor in range(2, 18))
+    heavy = [f'$share/heavy{i}/t?sql:{searches} OR .n = {i}' for i in range(4)]
+    clients = [broker.add_client(f'c{i}', *heavy, qos=0) for i in range(4)]
+    for i in range(900):
+        for client in clients:
+            client.subscribe(f'$share/{client.name}-{i}/t?get:.id', 0)
+    broker.publisher.publish('t', b'{"id":7,"l":[%s1]}' % (b'1,' * 100000))
+    assert [payloads(client) for client in clients] == [[b'7'] * 900] * 4
+
+
 def test_a_watchdog_needs_only_its_alarm_whole():
     broker = PluginBroker()
     client = broker.add_client('c', GET, '%23?silent:1s', *UNRELATED)
