@@ -43,8 +43,8 @@ struct get_choice {
     struct wishes by_message;
     bool has_by_message;
 
-    /* The copies of several clients can alternate, which ends the answers above at each copy. So each filter's result
-     * for the message is kept too. */
+    /* The copies of several clients can alternate, and then each one replaces the answers above. So each filter's
+     * result for the message is kept too. */
     struct map results;      /* filter -> whether it may have let the message through */
     uint64_t results_change; /* the subscriptions' `changes` for which `results` is valid; 0: it is not */
 };

@@ -147,6 +147,7 @@ def leave_memory(broker, mb):
 
 
 def await_shrinking(broker, before):
+    """This polls, because the plugin logs nothing here, and a ping would wake the broker that must act while idle."""
     large = address_space(broker) - before
     broker.pass_time(900)
     end = time.monotonic() + 60
