@@ -90,3 +90,23 @@ def test_silent_reports_a_host_only_if_asked():
         broker.publisher.publish(topic, b'ONLINE' if topic in others else json.dumps({'online': True}).encode())
     broker.wait(2)
     assert {text: [each.topic for each in client.messages()] for text, client in clients.items()} == rows
+
+
+@pytest.mark.parametrize(
+    'group, condition, expected',
+    [
+        ('UPSTATE', '', 'DATA'),
+        ('STATE', '', 'DATA'),
+        ('RUNCMD', '', 'DATA'),
+        ('g', '&sql:$qos = 1 OR .metrics.RUNCMD = 1', 'DATA'),
+        ('g', '&$topic[2]=NCMD', 'CMD'),
+        ('g', "&sql:$topic LIKE '%25NCMD%25'", 'CMD'),
+    ],
+)
+def test_only_a_whole_level_asks_silent_to_watch_commands(group, condition, expected):
+    broker = PluginBroker(config={'formats': FORMATS})
+    client = broker.add_client('c', f'spBv1.0/{group}/%23?silent:10s{condition}')
+    for verb in 'DATA', 'CMD':
+        broker.publisher.publish(f'spBv1.0/{group}/N{verb}/n', payload([metric(1, 1, 'S')]), qos=1)
+    broker.wait(11)
+    assert verbs(client) == expected.split()
