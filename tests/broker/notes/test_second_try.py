@@ -136,6 +136,16 @@ def test_a_repeated_refusal_keeps_its_correction() -> None:
     assert texts == ['a second operator; write .power>=500'] * 8
 
 
+def test_only_the_refused_client_corrects_its_refusal() -> None:
+    broker = PluginBroker(CONTROL)
+    refused, other = (broker.add_client('c' * 300 + end) for end in 'ab')
+    with pytest.raises(ConnectionError):
+        refused.subscribe('t?.power=>500', 1)
+    for client in other, refused:
+        client.subscribe('t?.power>=500', 1)
+        assert ('corrected' in broker.control('listRefused')['refused'][0]) == (client is refused)
+
+
 def listed_reason(broker: PluginBroker, subscription: str) -> str:
     """The same client is refused each time, so the sixth refusal is not logged."""
     with pytest.raises(ConnectionError):
