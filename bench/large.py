@@ -3,7 +3,7 @@
 """The broker's CPU time for one message of 2 MB, and its peak memory.
 
 The loads `crowd-…` have 1,000 subscribers. The others have the worst filters that one client may have, and also run at
-ten times the size. No filter matches, so all is read and nothing is sent. The exit status is 1 if a figure is beyond its
+ten times the size. No condition matches, so all is read. The exit status is 1 if a figure is beyond its
 limit. `small` counts the instructions for short messages, to compare two builds; it needs valgrind.
 """
 
@@ -18,7 +18,7 @@ from pathlib import Path
 from lib.rig import CountedMosquitto, Mosquitto, compact, prepare, prepare_counting, publication
 
 SIZE = 1_999_000
-CROWD_S, WORST_S, GROWTH = 0.25, 1.5, 11
+CROWD_S, WORST_S, GET_S, GROWTH = 0.25, 1.5, 2, 11
 Payload = Callable[[int], bytes]  # of about this size
 
 
@@ -28,6 +28,7 @@ class Load:
     filters: list[str]  # of one client, or one for each client of a crowd
     limit_s: float | None = WORST_S
     read_rule: str = ''
+    has_get: bool = False  # the client also has a get: on the topic, so the filters run again for its copy
 
 
 def array(element: bytes, head: bytes = b'{"a":[', tail: bytes = b']}') -> Payload:
@@ -71,6 +72,7 @@ LOADS = {
     'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
     'letters': Load(NESTED, nested("sql:LOWER({}) = 'x'", 30) + nested("sql:UPPER({}) CONTAINS 'x'", 16)),
     'zeros': Load(string('0', tail='1' * 30), each(('.a<' + '2' * 27 + '{}&') * 100 + '.x=1', 90)),
+    'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), GET_S, has_get=True),
     'digests': Load(DIGITS, each('silent:1h&changed&except:.x{}')),
 }
 
@@ -87,11 +89,12 @@ def measure(arguments: argparse.Namespace, name: str, size: int) -> tuple[float,
         else:
             client = broker.connect('greedy')
             broker.subscribers.append(client)
-            for text in load.filters:  # together, they can exceed the broker's limit for a SUBSCRIBE
-                client.subscribe([f'?{text}/t'])
+            for i, text in enumerate(load.filters):  # together, they can exceed the broker's limit for a SUBSCRIBE
+                client.subscribe([f'$share/g{i}/t?{text}' if load.has_get else f'?{text}/t'])
+            client.subscribe(['t?get:$topic[0]'] * load.has_get)
         message = publication('t', load.payload(size))
         seconds = max(broker.publish([message]) for _ in range(2)) / 1e6
-        broker.expect(0)
+        broker.expect(2 * load.has_get)
         status = Path(f'/proc/{broker.processes[0].pid}/status').read_text()
     return seconds, int(re.findall(r'VmHWM:\s*(\d+)', status)[0]) >> 10
 

@@ -9,6 +9,9 @@
  * Usually the topic settles that. If the subscriptions to the topic differ in get:, their conditions run again. Nothing
  * that options remember is asked, so the answer is the same for a live copy, a queued one, and after a restart.
  *
+ * A SUBSCRIBE or a reconnect can send thousands of copies at once. So these runs have a budget like that for retained
+ * messages (retained_budget.h). A filter beyond it counts as true.
+ *
  * Subscriptions with a prefix take no part, because their copies are known (renaming.h).
  */
 #ifndef PLUGIN_GET_CHOICE_H
@@ -32,10 +35,11 @@ struct wishes {
 };
 
 /* The last answers. A client with 1,000 subscriptions to one topic gets 1,000 copies, and each search would visit all
- * of them. Zero it, then set the first two members. */
+ * of them. Zero it, then set the first three members. */
 struct get_choice {
     const struct store *store;
     const struct delivery *delivery;
+    struct retained_budget budget;
     const struct session *session; /* NULL: nothing is cached */
     struct text_buffer topic;
     uint64_t changes; /* of the subscriptions */
@@ -63,6 +67,11 @@ struct wishes get_choice_by_message(struct get_choice *choice, struct session *s
 static inline void get_choice_forget_message(struct get_choice *choice) {
     choice->has_by_message = false;
     choice->results_change = 0;
+}
+
+/* Call this at each TICK. */
+static inline void get_choice_renew_budget(struct get_choice *choice) {
+    choice->budget.client = NULL;
 }
 
 /* Whether the subscription is a watchdog, and a message with these properties is an ordinary report. A watchdog sends

@@ -108,6 +108,19 @@ def test_clients_whose_copies_alternate_do_not_stall_the_broker():
     assert [payloads(client) for client in clients] == [[b'7'] * 900] * 4
 
 
+@pytest.mark.parametrize('other, n_cut', [('.l[*]=2', 4), ('.l[*]=2&$qos=1', 0)])
+def test_conditions_run_again_only_within_the_limit_for_retained_messages(other, n_cut):
+    """The second condition runs for each QoS and retain flag. What exceeds the limit stays whole."""
+    broker = PluginBroker('plugin_opt_max_retained_bytes 500000')
+    broker.add_client('c', GET, f'%23?{other}').leave()
+    large = [b'{"t":5,"l":[%d],"pad":"%s"}' % (10 + i, b'x' * 45000) for i in range(6)]
+    broker.publisher.publish('home/k', *large, qos=1)
+    client = broker.add_client('c')
+    assert payloads(client) == [b'5'] * n_cut + large[n_cut:]
+    broker.publisher.publish('home/k', b'{"t":5,"l":[1],"pad":"%s"}' % (b'x' * 20000), qos=1)
+    assert payloads(client) == [b'5']
+
+
 def test_a_watchdog_needs_only_its_alarm_whole():
     broker = PluginBroker()
     client = broker.add_client('c', GET, '%23?silent:1s', *UNRELATED)
