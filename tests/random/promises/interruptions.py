@@ -35,7 +35,6 @@ class Moment(NamedTuple):
     device: int
     slot: int
     n_reports: int
-    start: int = -1  # the broker has started after this slot, and knows only the retained report from before
 
 
 class Difference(NamedTuple):
@@ -51,12 +50,10 @@ class Difference(NamedTuple):
 def find_states(plugin: str, lives: list[Life], moments: list[Moment]) -> dict[Moment, State]:
     """Play each life up to its moment, without an interruption, and then once more with a true report. An alarm stands if that raises nothing."""
     shortened = []
-    for device, slot, n_reports, start in moments:
+    for device, slot, n_reports in moments:
         life = lives[device]
         probe = [] if life.filter.has('silent:') else [life.true_report(slot)]
-        missed = [report for report in life.reports if report.slot <= start]
-        replayed = [report._replace(slot=start) for report in missed[-1:] if life.retains]
-        reports = replayed + life.reports[len(missed) : n_reports]
+        reports = life.reports[:n_reports]
         shortened += [life._replace(reports=reports), life._replace(reports=reports + probe)]
     alarms = Playback(plugin, shortened, has_reminders=False).play(N_SLOTS + WAIT)
 
@@ -97,15 +94,8 @@ class Run:
             sum(report.slot <= self.interruption.slot for report in self.lives[device].reports),
         )
 
-    def before_wait(self, lost: Difference) -> Moment:
-        """Just before the report that should have begun the lost alarm's wait, for a broker that started at the interruption."""
-        slot = lost.alarm.slot - WAIT
-        n_reports = sum(report.slot < slot for report in self.lives[lost.device].reports)
-        return Moment(lost.device, slot, n_reports, self.interruption.slot)
-
     def moments(self) -> set[Moment]:
-        moments = {moment for each in self.differences for moment in (each.moment(), self.interrupted(each.device))}
-        return moments | {self.before_wait(each) for each in self.differences if each.is_lost}
+        return {moment for each in self.differences for moment in (each.moment(), self.interrupted(each.device))}
 
     def is_repeat(self, difference: Difference, states: dict[Moment, State]) -> bool:
         """A standing alarm comes again after a start, except with skip:first. That also shifts the next reminder."""
@@ -118,12 +108,20 @@ class Run:
             )
         return not its_filter.has('skip:first')
 
-    def added_instead(self, lost: Difference, states: dict[Moment, State]) -> Alarm | None:
-        """The added alarm that replaces the lost one, because it still stands when the lost alarm's wait would begin."""
-        moment = self.before_wait(lost)
-        last = next((alarm for alarm in reversed(self.got[lost.device]) if alarm.slot <= moment.slot), None)
-        is_added = (lost.device, last, False) in self.differences
-        return last if is_added and states[moment] is State.STANDING else None
+    def added_instead(self, lost: Difference) -> Alarm | None:
+        """The added alarm that replaces the lost one. No report has followed it, so it still stands when the lost alarm's wait would begin."""
+        n_reports = sum(report.slot < lost.alarm.slot - WAIT for report in self.lives[lost.device].reports)
+        return next(
+            (
+                each.alarm
+                for each in self.differences
+                if each.device == lost.device
+                and not each.is_lost
+                and each.alarm.n_reports == n_reports
+                and each.alarm.slot < lost.alarm.slot
+            ),
+            None,
+        )
 
     def limit(self, difference: Difference, states: dict[Moment, State]) -> str | None:
         """The three limits that the manual names."""
@@ -137,7 +135,7 @@ class Run:
             and (kind == 'crash' or kind == 'restart' and before is State.STANDING)
         ):
             return 'by: gets a new base'
-        added = self.added_instead(difference, states) if difference.is_lost else difference.alarm
+        added = self.added_instead(difference) if difference.is_lost else difference.alarm
         has_null = added and any(
             slot < report.slot <= added.slot and None in report.values.values() for report in life.reports
         )
