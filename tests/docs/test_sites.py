@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The blocks of "Hub and edges" in docs/how-to/bridges.md, on Production's broker with TLS, logins and ACLs. The edges are made
+"""The blocks of "Hub and edges" in examples/bridge/README.md, on Production's broker with TLS, logins and ACLs. The edges are made
 by copying, as the page says. A ledger of what was published decides what must arrive."""
 
 import contextlib

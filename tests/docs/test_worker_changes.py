@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Changes and removes workers under traffic, as docs/how-to/workers.md advises. Each step has a control, which shows what
+"""Changes and removes workers under traffic, as examples/worker/README.md advises. Each step has a control, which shows what
 goes wrong without it. The controls run only in long runs."""
 
 import itertools

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Both programs of examples/worker keep the rules of docs/how-to/workers.md for long jobs, failed jobs and stopping.
+"""Both programs of examples/worker keep the rules of examples/worker/README.md for long jobs, failed jobs and stopping.
 Each job here lasts until the test ends it."""
 
 import json

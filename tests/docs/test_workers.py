@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Takes the steps of docs/how-to/workers.md with the programs of examples/worker. Cases that judge only the broker use
+"""Takes the steps of examples/worker/README.md with the programs of examples/worker. Cases that judge only the broker use
 worker.js. The broker has the page's configuration, with other paths and listeners, and without logins."""
 
 import json

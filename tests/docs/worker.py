@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the programs of examples/worker with the commands of docs/how-to/workers.md, and a broker for them."""
+"""Runs the programs of examples/worker with the commands of examples/worker/README.md, and a broker for them."""
 
 import json
 import os

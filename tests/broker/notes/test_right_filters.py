@@ -30,7 +30,7 @@ FILES = {
     *manual.ROOT.glob('examples/*/*.conf'),
     *manual.ROOT.glob('examples/*/*.ini'),
     *manual.ROOT.glob('examples/*/try'),
-} - {manual.ROOT / 'docs/how-to/upgrade-steps.md'}
+} - set(manual.ROOT.glob('docs/how-to/upgrade-*.md'))
 LIKE_A_FILTER = re.compile(r'(sql|tag|every|silent|get|spike|per):|changed\b|becomes\b|[.$\[]\S*[=<>]|\w+[=<>]\S*&')
 NUMBER = 1767268800  # it also serves as a time
 OTHER_KINDS = [{'heartbeat': 1}, 'online', {}, '21.5', [{'friendly_name': 'lamp'}], {'log': {'lines': ['a', 'b']}}]

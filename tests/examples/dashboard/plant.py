@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The broker of docs/how-to/dashboards.md with the lines for untrusted subscribers, its devices, and tabs without a browser."""
+"""The broker of examples/dashboard/README.md with the lines for untrusted subscribers, its devices, and tabs without a browser."""
 
 import itertools
 import json

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The causes of excuses that need several conditions. Each function says whether a record shows one case of docs/reference/edge-cases.md."""
+"""The causes of excuses that need several conditions. Each function says whether a record shows one case of docs/reference/guarantees.md."""
 
 from episodes import Episode, Reading
 from record import NEVER, Copy, Fault, Offer

@@ -455,7 +455,7 @@ static bool run_seed(const struct mix *mix, uint64_t seed) {
     open_run(mix);
     read_skip();
     run.seed = seed;
-    /* In doubt, `changed` can deliver through an overlapping subscription (docs/reference/edge-cases.md). */
+    /* In doubt, `changed` can deliver through an overlapping subscription (docs/reference/guarantees.md). */
     run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
     if (run.is_indexed && has(LATE | ADDS)) {
         run.mix.features &= ~(unsigned)SHARES; /* any config_file acts as in group-without-rules */
