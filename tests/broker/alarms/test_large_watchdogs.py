@@ -71,6 +71,26 @@ def test_a_start_without_memory_for_the_watchdogs_fails_and_changes_nothing(stor
     assert alarms(broker, 'c') == [f'camera/{i}' for i in range(8)]
 
 
+@pytest.mark.parametrize('store', STORES)
+def test_a_damaged_watchdog_stops_the_start_without_advice_on_memory(store):
+    broker = PluginBroker(store=store)
+    broker.add_client('c', 'camera/%2B?silent:1m')
+    report(broker, 'camera', 1, 3)
+    broker.stop()
+    path = broker.folder / STATE
+    sound = path.read_text()
+    for damage in (',"waiting":{{', ',"other":1,"waiting":{'):
+        damaged = sound.replace(',"waiting":{', damage)
+        path.write_text(damaged)
+        assert not broker.try_start() and broker.process.wait() == 1
+        error = [line for line in broker.log().splitlines() if f'{path}, line ' in line][-1]
+        assert 'Restore the file from a copy' in error and 'memory' not in error
+        assert path.read_text() == damaged
+    path.write_text(sound)
+    broker.start()
+    assert alarms(broker, 'c') == ['camera/0']
+
+
 def test_a_lower_limit_lets_it_start_with_some_watchdogs_as_the_error_says():
     broker = PluginBroker()
     broker.add_client('c', 'camera/%2B?silent:1m')
