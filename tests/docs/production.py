@@ -120,7 +120,7 @@ class Site:
         self.broker.await_exit()
 
     def troubles(self):
-        """Those of the four figures that call for an alert."""
+        """Those of the figures that call for an alert."""
         self.broker.pass_time(11_000)
         monitor = self.connect('monitor', expiry_s=0)
         monitor.subscribe(shlex.split(WATCH)[-1], 0)
