@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An upgrade from the last release delivers what a restart of that release does."""
+
+import builds
+import pytest
+from plugin_broker import PLUGIN, PluginBroker
+
+ACL = 'user ann\ntopic readwrite #\n\nuser bob\ntopic read site/a/#\n'
+DEFAULT_FILTER = {'name': 'given', 'for': "$clientid = 'given'", 'topic': 'site/+/t', 'filter': 'silent:10m'}
+CLIENTS = {
+    'condition': ['site/+/t?.t>0'],
+    'prefixes': ['?.t>0/site/+/t', '?get:.t/site/+/t', '?silent:10m/site/+/t'],
+    'given': ['site/+/t'],
+    'alarm': ['site/+/t?becomes&.t>0'],
+    'wait': ['site/+/t?becomes:10m&.t>0'],
+    'watchdog': ['site/+/t?silent:10m'],
+    'device': ['site/%23?silent:10m&per:$topic[1]'],
+    'stuck': ['site/+/t?silent:10m&changed:.t'],
+    'partial': ['site/+/t?becomes&partial&.t>0&.door=open'],
+    'deferred': ['site/+/t?every:10m'],
+    'mean': ['site/+/t?every:10m&mean:.t'],
+    'small': ['$share/jobs/site/+/t?.t<=0'],
+    'large': ['$share/jobs/site/+/t?.t>0'],
+    'pager': ['$share/pagers/site/+/t?silent:10m'],
+    'waiter': ['$share/waiters/site/+/t?becomes:10m&.t>0'],
+    'tenant': ['site/+/t?silent:10m'],
+}
+
+
+def user_of(name):
+    return 'bob' if name == 'tenant' else 'ann'
+
+
+def deliveries(new_plugin, store, acl, crashes):
+    """What each client gets, if it stays offline from its SUBSCRIBE until all timers have run out."""
+    old_plugin = builds.plugin_or_skip(builds.last_release())
+    with PluginBroker(config={'subscriptions': [DEFAULT_FILTER]}, acl=acl, store=store, plugin=old_plugin) as broker:
+        for name, subscriptions in CLIENTS.items():
+            broker.add_client(name, *subscriptions, user=user_of(name)).leave()
+        broker.wait(2)
+        for site, readings in {'a': (-18, -17, 4), 'b': (5, 6), 'c': (-20,)}.items():
+            broker.publisher.publish(f'site/{site}/t', *(b'{"t":%d}' % t for t in readings), qos=1)
+        broker.wait(2)
+        broker.save()
+        broker.wait(60)
+        broker.use(new_plugin or old_plugin)
+        broker.restart(crashes)
+        broker.publisher.publish('site/b/t', b'{"door":"open"}', qos=1)
+        broker.publisher.publish('site/d/t', b'{"t":-1}', b'{"t":1}', qos=1)
+        for _ in range(12):
+            broker.wait(60)
+        assert 'Error: subscription-filter' not in broker.log()
+        clients = {name: broker.add_client(name, user=user_of(name)) for name in CLIENTS}
+        return {name: sorted((m.topic, m.payload) for m in client.messages()) for name, client in clients.items()}
+
+
+@pytest.mark.parametrize('crashes', [False, True], ids=['stop', 'crash'])
+@pytest.mark.parametrize('acl', [None, ACL], ids=['open', 'acl'])
+@pytest.mark.parametrize('store', ['mosquitto.db', 'sqlite'])
+def test_an_upgrade_is_like_a_restart(store, acl, crashes):
+    restarted = deliveries(None, store, acl, crashes)
+    # A crash loses the earlier reports of `partial`.
+    assert {name for name, got in restarted.items() if not got} <= ({'partial'} if crashes else set())
+    assert deliveries(PLUGIN, store, acl, crashes) == restarted
