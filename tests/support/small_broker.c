@@ -236,6 +236,33 @@ int mosquitto_persist_client_delete(const char *id) {
     return MOSQ_ERR_SUCCESS;
 }
 
+/* The plugin needs these to load. This broker restores no messages, and has no wills for hidden sessions. */
+int mosquitto_persist_client_update(struct mosquitto_client *data) {
+    mosquitto_free(data->username);
+    return MOSQ_ERR_SUCCESS;
+}
+
+int mosquitto_persist_base_msg_add(struct mosquitto_base_msg *message) {
+    mosquitto_free(message->topic);
+    mosquitto_free(message->payload);
+    return MOSQ_ERR_NOT_SUPPORTED;
+}
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+#define REFUSED(function)                                                                          \
+    int function {                                                                                 \
+        return MOSQ_ERR_NOT_SUPPORTED;                                                             \
+    }
+REFUSED(mosquitto_persist_base_msg_delete(uint64_t id))
+REFUSED(mosquitto_persist_client_msg_add(struct mosquitto_client_msg *copy))
+REFUSED(mosquitto_persist_client_msg_clear(struct mosquitto_client_msg *copy))
+REFUSED(mosquitto_persist_client_msg_delete(struct mosquitto_client_msg *copy))
+REFUSED(mosquitto_persist_retain_msg_set(const char *topic, uint64_t id))
+REFUSED(mosquitto_client_will_set(const char *id, const char *topic, int bytes, const void *payload,
+                                  int qos, bool retain, mosquitto_property *properties))
+#pragma GCC diagnostic pop
+
 /* A new connection takes over what the old one leaves (F17). */
 static void take_over(struct mosquitto *client, struct mosquitto *old) {
     old->is_connected = false;

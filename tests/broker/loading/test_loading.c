@@ -88,7 +88,8 @@ static void test_bad_options_stop_the_start(void) {
         const char *options;
         const char *logged;
     } rows[] = {
-        {"plugin_opt_enable true\n", "unknown option plugin_opt_enable; the options are enabled,"},
+        {"plugin_opt_enable true\n",
+         "unknown option plugin_opt_enable. Correct or delete the line."},
         {"plugin_opt_Enabled true\n", "unknown option plugin_opt_Enabled"},
         {"plugin_opt_enabled yes\n",
          "option plugin_opt_enabled is 'yes', but takes true, false, bypass or deliver"},

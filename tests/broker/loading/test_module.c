@@ -282,7 +282,8 @@ static void test_a_broker_that_is_too_old_hears_it(void) {
         int rc = init(NULL, &user, NULL, 0);
         CHECK(rc == MOSQ_ERR_NOT_SUPPORTED, "init: %d", rc);
         CHECK(n_logged == 1 &&
-                  strstr(logged, "not loaded: this broker is older than Mosquitto 2.1"),
+                  strstr(logged, "not loaded: this broker is older than Mosquitto 2.1") &&
+                  strstr(logged, "it lacks mosquitto_plugin_set_info"),
               "%u lines: %s", n_logged, logged);
         CHECK(cleanup(user, NULL, 0) == MOSQ_ERR_SUCCESS, "cleanup");
     }
