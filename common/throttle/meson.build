@@ -9,6 +9,7 @@ throttle_sources = files(
     'becomes.c',
     'carrier.c',
     'filter_cache.c',
+    'inherit.c',
     'names.c',
     'pace.c',
     'peers.c',

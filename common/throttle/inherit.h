@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Lets the watchdogs and waits of one filter go on under another. Read throttle.h first.
+ *
+ * A dead sensor sends nothing that could start the watchdog of a new filter. Neither does a controller that has reported
+ * its fault once. So the new throttle *inherits* each timer whose deferred message satisfies the new filter.
+ *
+ * It does not inherit that an alarm has been raised. The old filter may have held back another fault as a repeat, or
+ * missed the end of this one, and the new filter would then hide a fault that nobody has heard of.
+ */
+#ifndef THROTTLE_INHERIT_H
+#define THROTTLE_INHERIT_H
+
+#include "common/throttle/throttle.h"
+
+/* Whether two filters raise the same kind of alarm. Both have `silent:`, or both have `becomes` and one compares all
+ * fields that the other does. NULL is allowed. */
+bool inherit_is_same_kind(const struct sf_filter *one, const struct sf_filter *other);
+
+/* What the host does for inherit_timers. The functions get the `user` of the new throttle's throttle_on_early. */
+struct inheritance {
+    /* Describe a deferred message, and keep it alive until the next call. NULL: leave out its timer. */
+    struct throttle_message *(*read)(void *user, void *deferred);
+    void (*report)(void *user, uint64_t key); /* the key has got a timer, or an earlier one */
+    bool
+        empties_old; /* remove the old throttle's keys meanwhile, so that the new ones fit the limits */
+};
+
+/* Give `throttle` the timers of `old`, whose filter raises the same kind of alarm. If the new filter does not wait, the
+ * alarm goes to the function of throttle_on_early. Timers that do not fit are counted as beyond the limit. Returns
+ * the bytes of the messages that it has offered to `read`. */
+size_t inherit_timers(struct throttle *throttle, struct throttle *old,
+                      const struct inheritance *inheritance, uint64_t now_ms);
+
+#endif
