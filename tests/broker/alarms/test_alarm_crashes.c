@@ -405,6 +405,7 @@ static void test_only_alarms_of_persistent_sessions_cause_writes(void) {
     subscribe(client_open(broker, "clean"), "u?becomes&$payload>5", 1);
     play("t/faulty", "9", 1);
     play("t/healthy", "0", 1);
+    pass(1); /* a refresh may follow the save */
     const size_t bytes = strlen(read_file(broker, STATE_FILE));
     play("t/faulty", "8 . 7", 1);
     play("t/healthy", "1 . 2", 1);

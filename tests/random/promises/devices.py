@@ -2,7 +2,7 @@
 """Alarm filters, and random lives of the devices that they watch, for interruptions.py.
 
 Time goes in slots, and every time in a filter ends within the tenth. A life has phases: a burst of reports, and then a pause. The pause is longer than
-two waits, because timers start again at a restart.
+two waits, because a start can set timers back.
 """
 
 import json

@@ -24,10 +24,11 @@ class Episode:
 
 
 def due_time(stream: Stream, episode: Episode) -> int:
-    """The latest time for the alarm. It begins anew with each start of the broker."""
+    """The latest time for the alarm. A watchdog's time begins anew with each start, and a crash can set a wait back."""
     duration = stream.job.time and stream.job.time + SLACK
     due = episode.offers[0].time + duration
-    for start in stream.during(episode.offers[0].time, episode.end, *STARTS):
+    resets = STARTS if stream.job.kind == 'silent' else (Fault.KILL,)
+    for start in stream.during(episode.offers[0].time, episode.end, *resets):
         if start.start < due:
             due = start.end + duration
     return due

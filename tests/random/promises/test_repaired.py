@@ -58,3 +58,8 @@ def test_a_members_queued_message_is_not_taken_for_a_leftover():
 
 def test_a_plain_clients_queued_messages_are_not_taken_for_leftovers():
     assert breaches_of(random_history('everything', 563929771, 'sqlite', False, [], 60)) == []
+
+
+def test_a_watchdog_has_its_last_report_after_a_crash():
+    """With an older report, the judge took the alarm of a later replay for a late one."""
+    assert breaches_of(random_history('recommended', 573298879, 'mosquitto.db', True, [], 60)) == []
