@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The table of delivery options: their names, their values, and how they combine. Only options.c needs this header.
+ * The table of delivery options: their names, their values, and how they combine. Only the code for options needs it.
  * The parsers recognize an option with the functions in options.h. */
 #ifndef SUBFILTER_OPTIONS_TABLE_H
 #define SUBFILTER_OPTIONS_TABLE_H
@@ -12,6 +12,7 @@ enum option {
     CHANGED,
     BECOMES,
     SILENT,
+    COOLDOWN,
     BY,
     REFRESH,
     UNLESS,

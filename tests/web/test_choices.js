@@ -260,6 +260,17 @@ const cases = {
             ['z/+?every:5m&unless:changed:.h,.t', T, 'quick', {}, 'z/+?every:5m&unless:changed:.h,.t'],
             ['z/+?every:5m&unless:changed:.h', LEAK, 'unless', {}, 'z/+?every:5m&unless:changed:.h&unless:.water_leak'],
         ]),
+    'a cooldown keeps the condition, and replaces another main option': () =>
+        // prettier-ignore
+        checkExamples([
+            ['#?', 'rtl .t', 'cooldown', {}, 'rtl?cooldown:5m&per:.id'],
+            ['#?', 'counter', 'cooldown', {amount: '2s'}, 'counter?cooldown:2s'],
+            ['z/+?cooldown:5m&.t>6', T, 'cooldown', {amount: '1h'}, 'z/+?cooldown:1h&.t>6'],
+            ['z/+?cooldown:5m', LEAK, 'quick', {}, 'z/+?cooldown:5m&unless:changed:.water_leak'],
+            ['z/+?cooldown:5m', LEAK, 'unless', {}, 'z/+?cooldown:5m&unless:.water_leak'],
+            ['z/climate?every:1m&only:.t&unless:.action', T, 'cooldown', {},
+                ['Replace it: z/climate?cooldown:5m']],
+        ]),
     'the user names the fields that may wait'() {
         // prettier-ignore
         checkExamples([
@@ -809,6 +820,7 @@ const OPTION_OF_BOX = {
     lasted: 'becomes',
     finished: 'becomes',
     changed: 'by',
+    cooldown: 'cooldown',
     every: 'every',
     mean: 'every',
     quiet: 'silent',
@@ -878,7 +890,7 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
             changes.per === undefined &&
             proposal != proposals[0] &&
             (argument('per') ? proposal.label.includes('for each') : isBeside);
-        if (['every', 'changed', 'becomes', 'silent'].some(has))
+        if (['every', 'cooldown', 'changed', 'becomes', 'silent'].some(has))
             assert(lit.includes('per') && (argument('per') == per || hasOwnPer), lacks('"For each"'));
         if (item.compares || proposal.hasIf) assert(hasShown(proposal), lacks('the condition'));
         const keepsReminder =
@@ -962,7 +974,7 @@ function checkControls(menu, item, changes, before) {
 }
 
 const ITEMS_AND_ANSWERS =
-    'condition once ends remind lasted finished changed ignore quick waits unless every mean get only like below all quiet ' +
+    'condition once ends remind lasted finished changed ignore quick waits unless cooldown every mean get only like below all quiet ' +
     'new add both or replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {

@@ -263,6 +263,18 @@ def door_left_open(user: Mouse) -> list[Step]:
     ]
 
 
+def one_opening_a_minute(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.value('battery=14', 'contact')
+    user.click('[name=relation][value="!="]')
+    user.choose('condition')
+    user.value('battery=14', 'contact')
+    user.type('[data-choice=cooldown] input', '1')
+    user.choose('cooldown')
+    opened = door(contact=False)
+    return [([door(), opened, door(), opened], 60, [opened]), ([opened], 1, [opened])]
+
+
 def dead_band(user: Mouse) -> list[Step]:
     user.new_filter()
     user.value('unavailable', 'unavailable')
@@ -311,6 +323,7 @@ JOBS: dict[Callable[[Mouse], list[Step]], str] = {
     plug_quiet: 'tele/fridge/SENSOR?silent:10m',
     mean_power: 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power&only:.ENERGY.Power',
     door_left_open: 'zigbee2mqtt/door?becomes:5m&.contact!=true',
+    one_opening_a_minute: 'zigbee2mqtt/door?cooldown:1m&.contact!=true',
     dead_band: 'attic/sensor/temperature/state?changed:$payload&by:0.5',
     one_radio_sensor: 'rtl_433/events?every:1m&per:.id&.id=77',
     warm_freezer: 'zigbee2mqtt/freezer?becomes&.temperature>-15.5',
@@ -329,7 +342,7 @@ def check_steps(broker: Broker, subscription: str, steps: list[Step]) -> None:
         each.socket.close()
 
 
-def test_ten_jobs_in_one_visit() -> None:
+def test_many_jobs_in_one_visit() -> None:
     open_house()
     broker = start()
     for job, expected in JOBS.items():

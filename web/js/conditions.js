@@ -19,6 +19,7 @@ const OPTIONS = {
     'by:': ['by at least this much, as in by:0.5', 'by at least …'],
     changed: ['only when the payload has changed', 'only changes'],
     'changed:': ['only when these fields have changed', 'only changes of …'],
+    'cooldown:': ['one message, then none for this time, as in cooldown:5m', 'one message, then none for …'],
     'every:': ['at most one message in this time, as in every:1m', 'one message in …'],
     'except:': ['fields that changed ignores', 'ignore …'],
     'get:': ['only the values of these fields', 'only the value of …'],
@@ -132,7 +133,7 @@ const expectsMissing = (filter) => Boolean(optionIn(filter, /^partial/));
  * @returns {[amount: number, unit: string] | undefined}
  */
 function timeIn(option) {
-    const [, amount, unit] = /^(?:becomes|every|refresh|silent):(\d+)([smhd])/.exec(option) ?? [];
+    const [, amount, unit] = /^(?:becomes|cooldown|every|refresh|silent):(\d+)([smhd])/.exec(option) ?? [];
     return unit ? [Number(amount), unit] : undefined;
 }
 

@@ -31,7 +31,9 @@ FILES = {
     *manual.ROOT.glob('examples/*/*.ini'),
     *manual.ROOT.glob('examples/*/try'),
 } - set(manual.ROOT.glob('docs/how-to/upgrade-*.md'))
-LIKE_A_FILTER = re.compile(r'(sql|tag|every|silent|get|spike|per):|changed\b|becomes\b|[.$\[]\S*[=<>]|\w+[=<>]\S*&')
+LIKE_A_FILTER = re.compile(
+    r'(sql|tag|every|cooldown|silent|get|spike|per):|changed\b|becomes\b|[.$\[]\S*[=<>]|\w+[=<>]\S*&'
+)
 NUMBER = 1767268800  # it also serves as a time
 OTHER_KINDS = [{'heartbeat': 1}, 'online', {}, '21.5', [{'friendly_name': 'lamp'}], {'log': {'lines': ['a', 'b']}}]
 
@@ -135,7 +137,7 @@ def test_the_settings_for_untrusted_subscribers():
             client.socket.close()
         return True
 
-    remembers = re.compile(r'(^|&)(every:|silent:|spike:|(changed|becomes)(:|&|$))')
+    remembers = re.compile(r'(^|&)(every:|cooldown:|silent:|spike:|(changed|becomes)(:|&|$))')
     assert [text for text in shown_filters() if accepts(text) == bool(remembers.search(text))] == []
     assert accepts(*['a=1'] * 20) and not accepts(*['a=1'] * 21)
     assert not accepts(*(f'.a[*]={i}' for i in range(17)))

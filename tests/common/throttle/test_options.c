@@ -19,6 +19,7 @@ static const struct {
     {"every:24h", "every:1d"},
     {"every:0010s", "every:10s"},
     {"every:2592000s", "every:30d"},
+    {"unless:.b&cooldown:120s&cooldown:s=1", "cooldown:2m&unless:.b&kv:cooldown:s=1"},
     {"every:1m&spike:.t:05.0,.h:0.50", "spike:.h:0.5,.t:5&every:1m"},
     {"spike:.switch:0.apower:100", "spike:.switch%3A0.apower:100"},
     {"changed", "changed"},
