@@ -54,6 +54,19 @@ def test_no_note_after_a_match_or_beside_another_obstacle():
         assert notes_of_both(site, expression, messages) == ([], []), expression
 
 
+def test_the_log_says_that_a_number_in_a_string_has_other_digits():
+    site = Site()
+    charges = [{'charge': charge} for charge in ('97.50', '100.00', '100')] * 20
+    for expression, messages, better in [
+        ('becomes&.charge=100', charges[:2] * 20, 'becomes&sql:.charge = 100'),
+        ('.charge=100.0', charges[2:3] * 25, 'sql:.charge = 100.0'),
+    ]:
+        (note,) = site.play(expression, messages)[1]
+        assert '5 differs from 5.0' in note and better in note
+    for expression in '.charge=5', '.charge=100', '.charge=E21', "sql:.charge = '97.5'":
+        assert site.play(expression, charges)[1] == [], expression
+
+
 def test_the_note_hides_no_other():
     messages = [{'unit': 'M', 'v': 1}, {'unit': 'm', 'log': '{"a":1}'}]
     notes = grep("sql:.unit = 'm' AND (.v = 1 OR .log.a = 1)", messages)[1]
