@@ -8,6 +8,7 @@ throttle_sources = files(
     'alarm_news.c',
     'becomes.c',
     'carrier.c',
+    'deletions.c',
     'filter_cache.c',
     'inherit.c',
     'names.c',
