@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <locale.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <string.h>
 #include <wchar.h>
@@ -55,6 +56,7 @@ void complain(const char *format, ...) {
     va_start(arguments, format);
     int bytes = vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+    output_flush();
     fputs("mosquitto_filter: ", stderr);
     if (current_path) {
         text_print(stderr, current_path, strlen(current_path));
@@ -70,6 +72,16 @@ int output_error(void) {
         error = errno != 0 ? errno : EIO;
     }
     return error;
+}
+
+void output_flush(void) {
+    fflush(stdout);
+    (void)output_error(); /* it keeps the reason */
+}
+
+int wait_for_input(int fd, int ms) {
+    output_flush();
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ms);
 }
 
 enum cli_exit out_of_memory(void) {

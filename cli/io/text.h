@@ -23,6 +23,12 @@ void complain_about(const char *path);
 /* The errno with which standard output has failed; 0: it has not. Call this soon after writing, while errno has it. */
 int output_error(void);
 
+/* Write what standard output has buffered. grep calls this before it waits, so that a pipe gets each line immediately. */
+void output_flush(void);
+
+/* output_flush, and then poll `fd` for up to `ms`. Returns what poll returns. */
+int wait_for_input(int fd, int ms);
+
 /* Report it, and return CLI_NOMEM. */
 enum cli_exit out_of_memory(void);
 
