@@ -30,6 +30,11 @@ static inline bool sf_may_be_equal(const struct sf_instruction *ip, const struct
     return value->bytes == ip->bytes && value->word == ip->word;
 }
 
+/* Whether this condition of an AND makes it false for each value that fails sf_may_be_equal. */
+static inline bool sf_needs_equal(const struct sf_instruction *ip) {
+    return (ip->opcode == SF_OP_EQUAL || ip->opcode == SF_OP_EQUAL_LONG) && ip->inverted == 1;
+}
+
 static inline unsigned sf_compare_number(const struct sf_instruction *ip,
                                          const struct sf_value *value) {
     return sf_bits_of(sf_rank_is_less(value->rank, ip->rank), ip);
