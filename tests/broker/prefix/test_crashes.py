@@ -35,6 +35,18 @@ def test_the_filters_tell_the_copies_apart(store, n_restarts):
         assert broker.counter('guessed') == 6
 
 
+def test_a_message_that_has_grown_too_old_for_its_filter_keeps_the_prefix():
+    high, low, plain = '?sql:AGE(.t) < 60 AND .v > 5/t', '?sql:AGE(.t) BETWEEN 0 AND 60 AND .v < 5/t', '?.v<2/t'
+    with PrefixBroker() as broker:
+        broker.client(high, low, plain).leave()
+        now = broker.clocks.wall_s()
+        broker.publish([{'v': v, 't': now - age} for v, age in [(9, 0), (3, 0), (1, 0), (0, 99)]], 't')
+        broker.wait(99)
+        broker.crash()
+        got = sorted((m.subscription_id, m.topic, value_of(m)) for m in broker.client().messages())
+        assert got == [(1, high, 9), (2, low, 1), (2, low, 3), (3, plain, 0), (3, plain, 1)]
+
+
 def test_a_copy_that_passes_no_filter_gets_no_prefix():
     with PrefixBroker() as broker:
         client = broker.client('?.v>1/t')
