@@ -46,6 +46,7 @@ struct get_choice {
     struct wishes by_topic;
     struct wishes by_message;
     bool has_by_message;
+    bool had_retain_flag; /* the copy of by_message */
 
     /* The copies of several clients can alternate, and then each one replaces the answers above. So each filter's
      * result for the message is kept too. */

@@ -2,6 +2,7 @@
 """get: cuts a message only if no other subscription of the client wants that message in another form."""
 
 import pytest
+from connection import RETAIN_AS_PUBLISHED
 from plugin_broker import PluginBroker
 
 GET = 'home/%2B?get:.t'
@@ -144,6 +145,28 @@ def test_a_retained_message_that_a_condition_gets_unfiltered_is_whole():
     client.subscribe('%23?.door=open', 1)
     assert payloads(client) == [SHUT]
     client.subscribe(GET, 1)
+    assert payloads(client) == [b'5']
+
+
+@pytest.mark.parametrize('n_others', [0, len(UNRELATED)])
+def test_so_are_those_beyond_the_window(n_others):
+    broker = PluginBroker()
+    client = broker.add_client('c', GET, *UNRELATED[:n_others], window=2)
+    for i in range(5):
+        broker.publisher.publish(f'home/{i}', SHUT, qos=1, retain=True)
+    assert payloads(client) == [b'5'] * 5
+    client.subscribe('%23?.door=open', 1)
+    client.subscribe('x?get:.a', 1)
+    broker.publisher.publish('home/4', SHUT, qos=1, retain=True)
+    assert payloads(client) == [SHUT] * 5 + [b'5']
+    client.subscribe(GET, 1)
+    assert payloads(client) == [b'5'] * 5
+
+
+def test_a_live_message_with_the_retain_flag_is_cut():
+    broker = PluginBroker()
+    client = broker.add_client('c', GET, '%23?.door=open', qos=1 | RETAIN_AS_PUBLISHED)
+    broker.publisher.publish('home/k', SHUT, qos=1, retain=True)
     assert payloads(client) == [b'5']
 
 
