@@ -141,6 +141,23 @@ static void test_a_message_reserves_what_its_payload_needs(void) {
     CHECK(memory.n_living == n_living, "%ld blocks stay", memory.n_living - n_living);
 }
 
+static void test_a_file_is_copied_only_for_a_filter_with_its_text(void) {
+    open_fixture();
+    const struct sf_filter *field = compile("sql:.v IS NULL");
+    make("\x89PNG", "\1", 1 << 20, "end");
+    bind();
+    const size_t before = memory.bytes_wanted;
+    check(field, SF_TRUE);
+    CHECK(memory.bytes_wanted == before, "%zu bytes", memory.bytes_wanted - before);
+
+    const struct sf_filter *text = compile("sql:$payload CONTAINS 'end'");
+    bind();
+    check(field, SF_TRUE);
+    memset(payload.text, 0,
+           payload.bytes); /* subfilter.h lets the host free it after the first filter */
+    check(text, SF_TRUE);
+}
+
 /* Each selector leads to the same list, which would otherwise be kept once for each. */
 static void test_many_paths_to_one_list_share_a_bound(void) {
     enum { N = 24 };
@@ -214,6 +231,7 @@ int main(int argc, char **argv) {
         TEST(test_without_memory_the_result_is_unknown_and_has_that_reason),
         TEST(test_without_memory_the_first_elements_still_decide),
         TEST(test_a_message_reserves_what_its_payload_needs),
+        TEST(test_a_file_is_copied_only_for_a_filter_with_its_text),
         TEST(test_many_paths_to_one_list_share_a_bound),
         TEST(test_a_search_reads_four_million_steps),
         TEST(test_an_integer_after_many_zeros),

@@ -131,6 +131,83 @@ def test_the_json_of_a_short_payload_has_a_limit():
     assert re.search(f'do not read payloads of more than {limit} bytes as JSON.?\n', broker.new_log())
 
 
+# ---- payloads that cannot be JSON ----
+
+JPEG = b'\xff\xd8\xff\xe0' + bytes(range(256)) * 400
+# fmt: off
+WITHOUT_TEXT = [
+    '.v>5', 'sql:.v IS NULL', 'sql:NOT (.v > 5)', 'sql:.a[*] > 1', 'sql:(.a[*] > 1) IS NULL', '.a[k:b].v=1', 'get:.', 'get:.v',
+    'get:$topic[1]', 'becomes&.v>5', 'becomes&sql:.v IS NULL', 'every:1s', 'silent:1s', 'changed', 'changed&except:.v',
+]
+WITH_TEXT = [
+    "sql:$payload CONTAINS 'end'", "sql:.v > 5 OR $payload CONTAINS 'end'", "sql:UPPER($payload) CONTAINS 'END'", '$payload>5',
+    'get:$payload', 'changed:$payload',
+]
+
+
+def scalars_and_files(n):
+    return [
+        b'\x89PNG' + b'\1' * n + b'end', b'\x89PNG' + b'\1' * n + b'xyz', b'iVBO' * n + b'end', b'\xff' * n + b'end', bytes(n),
+        b'12:00 log ' * n + b'end', b'<x>' * n, b'{"v":9,' * n, b'"' + b'a/' * n + b'end"', b' ' * n + b'{"v":9}',
+        b'\xef\xbb\xbf{"v":9}' + b' ' * n, b'\xef\xbb\xbf' + b' ' * n + b'9', b'9' + bytes(n), b'-9.5e+1' + b' ' * n,
+        b'9.0' + b'0' * n, b'true' + b'\n' * n, b'-Infinity' + b' ' * n, b' ' * 62 + b'true' + b' ' * n,
+        '{"v":9}'.encode('utf-16') + b' \0' * n, (' ' * n + '{"v":9}').encode('utf-16'),
+    ]
+# fmt: on
+
+
+@pytest.mark.parametrize('texts', [WITHOUT_TEXT, WITHOUT_TEXT + WITH_TEXT, WITH_TEXT + WITHOUT_TEXT])
+def test_a_long_payload_gets_the_results_of_a_short_one(texts):
+    broker = PluginBroker('plugin_opt_retained filter')
+    results = []
+    for n in 100, 5000:
+        entries = [f'{n}/%2B?{text}' for text in texts]
+        clients = [broker.add_client(f'live {entry}', entry) for entry in entries]
+        for i, message in enumerate(scalars_and_files(n)):
+            broker.publisher.publish(f'{n}/{i}', message, qos=1, retain=True)
+        clients += [broker.add_client(f'late {entry}', entry) for entry in entries]
+        broker.wait(2)
+        ends = [sorted((m.topic.split('/')[1], m.payload[:4], m.payload[-3:]) for m in c.messages()) for c in clients]
+        results.append(list(zip(2 * texts, ends)))
+    assert results[1] == results[0]
+
+
+def test_retained_images_use_up_the_limit_only_of_filters_that_read_them():
+    broker = PluginBroker('plugin_opt_retained filter\nplugin_opt_max_retained_bytes 250000')
+    for i, file in enumerate([JPEG, b'iVBO' * 25000, bytes(100000)] * 3):
+        broker.publisher.publish(f'site/camera/{i}', file, retain=True)
+    for i in range(4):
+        broker.publisher.publish(f'site/report/{i}', b'{"text":"fault","pad":"%s"}' % (b'x' * 20000), retain=True)
+    readers = [
+        "sql:UPPER($payload) CONTAINS 'FAULT'",
+        'get:$payload',
+        'spike:$payload:1',
+        'changed',
+        'every:1s&only:.text',
+    ]
+    for text in [*readers, "sql:.text CONTAINS 'fault'", 'becomes&.text=fault', 'get:.text']:
+        messages = broker.add_client(text, f'site/%23?{text}').messages()
+        broker.wait(1)
+        assert ('held back unread' in broker.new_log()) == (text in readers), text
+        assert text in readers or len(messages) == 4
+
+
+@pytest.mark.parametrize('topic', ['p', DATA])
+def test_a_format_tells_apart_payloads_that_begin_alike(topic):
+    field, make = ('.many[*].count', track) if topic == 'p' else ('.history[*].value', history)
+    broker = start([{'name': 'r', 'topic': topic, 'read': f'{field} > 90'}])
+    client = broker.add_client('c', topic, qos=0)
+    broker.publisher.publish(topic, *[make(2000, last) for last in (99, 5, 98)])
+    assert payloads(client) == [make(2000, 99), make(2000, 98)]
+
+
+def test_a_rule_on_the_text_tells_apart_files_that_begin_alike():
+    broker = start([{'name': 'r', 'topic': 't', 'read': ".v > 5 OR $payload CONTAINS 'end'"}])
+    client = broker.add_client('c', 't', qos=0)
+    broker.publisher.publish('t', JPEG + b'end', JPEG + b'xyz', JPEG + b'end')
+    assert payloads(client) == [JPEG + b'end'] * 2
+
+
 # ---- memory ----
 
 
@@ -178,6 +255,19 @@ def test_an_idle_broker_frees_the_values_of_queued_messages():
     before = address_space(broker)
     assert len(broker.add_client('c').messages()) == 7
     await_shrinking(broker, before)
+
+
+@pytest.mark.parametrize('others', [['%23?get:.v'], ['lamp?$payload=ON']])
+def test_a_firmware_file_is_not_copied(others):
+    """The plugin would keep its copies until the next second."""
+    size = 33 << 20  # malloc returns a block of this size to the system
+    broker = PluginBroker(
+        f'max_packet_size {2 * size}', {'rules': [{'name': 'r', 'topic': '#', 'write': '.v IS NULL'}]}
+    )
+    broker.add_client('c', '%23?.v>5', *others)
+    before = address_space(broker)
+    broker.publisher.publish('firmware', b'\x7fELF' + bytes(size))
+    assert address_space(broker) - before < size / 2
 
 
 def test_the_log_names_a_lack_of_memory():
