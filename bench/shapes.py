@@ -314,7 +314,7 @@ def waiting_note(run: Run, hard: bool) -> Callable[[], float]:
     )
     broker.publish([message(topic, {'temp': 31, 'hum': 30}) for topic in topics])
     broker.expect(len(topics))
-    burst = [message(topic, {'temp': 21.5, 'hum': 'x'}).replace(b'"x"', b'nan') for topic in topics]
+    burst = [message(topic, {'temp': 21.5, 'hum': 'x'}).replace(b'"x"', b'n/a') for topic in topics]
     broker.publish(burst * 2)
     return partial(broker.publish, burst)
 

@@ -93,7 +93,7 @@ static uint64_t path_of_member(struct digest *digest, uint64_t object, struct sf
 static const char *add_values(struct digest *digest, const char *at, uint64_t path) {
     if (!sf_json_is_container(at)) {
         const char *end = sf_json_skip_value(digest->json, at);
-        digest->sum += hash(digest, path, *at == 'n' ? OF_NULL : OF_VALUE,
+        digest->sum += hash(digest, path, sf_json_is_null(at) ? OF_NULL : OF_VALUE,
                             sf_json_value_text(digest->json, at, end));
         return end;
     }

@@ -62,6 +62,10 @@ struct sf_text sf_undouble(struct sf_text text, char quote, char *copy);
 /* Whether `text` is what sf_undouble would make of `doubled`. */
 bool sf_equals_doubled(struct sf_text text, struct sf_text doubled, char quote);
 
+static inline bool sf_step_has_brackets(const struct sf_step *step) {
+    return step->type != SF_STEP_NAME && step->type != SF_STEP_QUOTED;
+}
+
 static inline bool sf_step_has_name(const struct sf_step *step, struct sf_text name) {
     return step->type == SF_STEP_NAME ? sf_text_equal(name, step->name)
                                       : sf_equals_doubled(name, step->name, '"');

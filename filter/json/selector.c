@@ -78,7 +78,7 @@ static inline bool fits(const struct search *search, struct sf_text key, uint32_
     }
     const struct sf_text text = sf_json_value_text(search->json, key.data, key.data + key.bytes);
     *hash_out = hash_text(text);
-    return *hash_out == selector->text_hash && *key.data != 'n' &&
+    return *hash_out == selector->text_hash && !sf_json_is_null(key.data) &&
            sf_equals_doubled(text, selector->step.value, '\'');
 }
 

@@ -177,7 +177,7 @@ def test_the_badge_counts_rows_until_the_counters_are_reset():
 def test_a_broken_payload_is_not_the_mistake_of_a_filter():
     files = [('config', '{"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}')]
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/config\n', files=files)
-    broken = {f'nan{i}?.t>5': '{"t":nan}' for i in range(11)}  # the eleventh gets only the note on all its messages
+    broken = {f'nan{i}?.t>5': '{"t":n/a}' for i in range(11)}  # the eleventh gets only the note on all its messages
     broken |= {'comma?.t>5': '{"t":"21,5"}', 'spBv1.0/g/NDATA/n?get:.&kv:.metrics.t>5': 'garbage'}
     payloads = broken | {'misspelt?.t>5': '{"T":21}'}
     client = Client(broker)

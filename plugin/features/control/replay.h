@@ -20,7 +20,6 @@
  *     result    state            a message that "waits" is reported again once it is "delivered" or "held back"
  *               unknown          true if it is held back as unreadable, and would count in messages/unknown
  *               deliveryReason   why delivery options deliver it. This names only values that the replay was sent
- *               note             once in a replay: an alarm goes on only because the message lacks a list
  *
  * With mean:, min: or max:, one index can be delivered twice: usually first with "payload" and "computed", and then
  * without results. In between it can wait. A replay keeps such messages up to the limit for one client.

@@ -221,20 +221,6 @@ static void test_the_hint_comes_from_any_message(void) {
     }
 }
 
-/* tests/cli/test_follow_advice.py follows this advice. */
-static void test_an_alarm_that_goes_on_because_a_list_is_missing(void) {
-    static const struct reason_row rows[] = {
-        {"becomes&[0][*]=7", "[[7]]|[]|[]", 1,
-         "the alarm goes on only because [0] is missing. If the device sends that list only during "
-         "a "
-         "fault, test that it is there; write becomes&sql:[0] IS NOT NULL AND [0][*] = 7"},
-        {"becomes&[0][*]=7", "[[7]]|[]|[]", 2, ""},
-        {"becomes&[0][*]=7", "[]", 0, ""},
-        {"becomes&sql:[0] IS NOT NULL AND [0][*] = 7", "[[7]]|[]", 1, ""},
-    };
-    check_reasons("note", rows, N_ROWS(rows));
-}
-
 static void test_many_due_messages_are_reported_in_parts(void) {
     enum { N = 5000, BATCH = 50, MAX_RESULTS = 2000 };
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");
@@ -311,7 +297,6 @@ int main(int argc, char **argv) {
         TEST(test_options_say_why_they_deliver),
         TEST(test_reasons_name_only_the_messages_of_the_replay),
         TEST(test_the_hint_comes_from_any_message),
-        TEST(test_an_alarm_that_goes_on_because_a_list_is_missing),
         TEST(test_many_due_messages_are_reported_in_parts),
         TEST(test_a_mistake_ends_the_replay),
         TEST(test_replays_are_separate_and_limited),

@@ -1,14 +1,38 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Expressions for the model: their verdict, and what docs/reference/options.md says about the end of an alarm."""
 
+import json
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from enum import Enum, auto
+from typing import Any
 
 Value = str | None  # a text; None: the null of JSON
 Truth = bool | None  # None: unknown
 NUMBER = re.compile(r'\s*[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][+-]?[0-9]+)?\s*', re.ASCII)
-NO_READINGS = ('nan', 'unavailable', 'unknown')
+NO_READING = re.compile('[+-]?(nan|inf|infinity|ovf)|unavailable|unknown', re.IGNORECASE)
+Step = str | int | tuple[str, str]  # a name or *, an index, or a selector
+
+
+class Gap(Enum):
+    """Why a path has no value."""
+
+    NULL = auto()  # in place of the value, or of the list that [*] reads
+    NULL_ABOVE = auto()
+    EMPTY_LIST = auto()
+    NO_ELEMENT = auto()
+    OTHER = auto()
+
+
+class Doubt(Enum):
+    """A result that is false, but cancels no wait."""
+
+    NULL = auto()
+    GONE = auto()
+
+
+Result = bool | Doubt
 
 
 def number_of(value: Value) -> float | None:
@@ -16,26 +40,74 @@ def number_of(value: Value) -> float | None:
     return None if number == float('inf') else number
 
 
+def follow(value: Any, steps: tuple[Step, ...]) -> list[str | Gap]:
+    """What a path finds in a value of JSON, whose numbers are strings."""
+    if value is None:
+        return [Gap.NULL if not steps or steps[0] == '*' else Gap.NULL_ABOVE]
+    if not steps:
+        return [value if isinstance(value, str) else json.dumps(value)]
+    step, rest = steps[0], steps[1:]
+    if is_name(step):
+        chosen = [value[step]] if isinstance(value, dict) and step in value else []
+    elif not isinstance(value, list):
+        chosen = []
+    elif isinstance(step, tuple):
+        chosen = [each for each in value if isinstance(each, dict) and each.get(step[0]) == step[1]][-1:]
+    else:
+        chosen = value[step : step + 1] if isinstance(step, int) else value
+    if chosen or (step == '*' and value == []):
+        return [found for each in chosen for found in follow(each, rest)]
+    if all(map(is_name, steps)) or not isinstance(value, (dict, list)):
+        return [Gap.OTHER]
+    return [Gap.EMPTY_LIST if value == [] and not is_name(step) else Gap.NO_ELEMENT]
+
+
+def is_name(step: Step) -> bool:
+    return isinstance(step, str) and step != '*'
+
+
 @dataclass(frozen=True)
 class Comparison:
     text: str
-    field: str
+    field: str  # a top-level member
     kind: str  # 'order', which includes arithmetic; or what it is compared with: 'number', 'truth', 'string'; or 'presence'
     test: Callable[[str], Truth]  # for a value that is there, and not null
+    steps: tuple[Step, ...] = ()  # after `field`
+
+    def find(self, fields: dict[str, Value]) -> list[str | Gap]:
+        """With `steps`, fields['.'] must have the payload if that is a JSON object."""
+        if not self.steps:
+            value = fields.get(self.field, Gap.OTHER)
+            return [Gap.NULL if value is None else value]
+        if not (payload := fields.get('.')):
+            return [Gap.OTHER]
+        quoted = re.sub(r'(?<=[:,\[])([-+]?(nan|inf|ovf))', r'"\1"', payload, flags=re.IGNORECASE)
+        return follow(json.loads(quoted, parse_int=str), (self.field[1:], *self.steps))
 
     def truth(self, fields: dict[str, Value], is_readable: bool) -> Truth:
-        value = fields.get(self.field)
-        if value is None:
-            return False if self.kind == 'presence' and is_readable else None
-        return self.test(value)
+        truths = [None if isinstance(each, Gap) else self.test(each) for each in self.find(fields)]
+        if self.kind == 'presence':
+            return True in truths if is_readable else None
+        return True if True in truths else None if None in truths else False
 
-    def keeps_its_value(self, fields: dict[str, Value], truth: Truth, is_waiting: bool) -> bool:
-        value = fields.get(self.field)
-        if truth is True:
-            return False
-        if self.kind in ('number', 'truth') and (value is None or value.lower() in NO_READINGS):
+    def result(self, fields: dict[str, Value], truth: Truth, is_negated: bool) -> Result | None:
+        """None: it keeps its last one. `truth` includes the negation."""
+        if truth:
             return True
-        return truth is None and (self.field not in fields or self.kind == 'order' or (is_waiting and value is None))
+        found = self.find(fields)
+        values = [each for each in found if isinstance(each, str)]
+        gaps = {each for each in found if isinstance(each, Gap)}
+        readings = [each for each in values if self.kind in ('string', 'presence') or not NO_READING.fullmatch(each)]
+        if truth is False:
+            return None if values and not readings and self.kind != 'order' else False
+        if not is_negated and any(self.test(each) is not None for each in readings):
+            return False
+        if gaps & {Gap.NULL, Gap.NULL_ABOVE}:
+            others = gaps & {Gap.NULL_ABOVE} if values else gaps - {Gap.NULL}
+            return False if self.kind == 'string' and not others else Doubt.NULL
+        if not values and gaps & {Gap.EMPTY_LIST, Gap.NO_ELEMENT}:
+            return False if gaps == {Gap.EMPTY_LIST} else Doubt.GONE
+        return None if not readings or self.kind == 'order' else False
 
 
 @dataclass(frozen=True)
@@ -88,12 +160,26 @@ def verdict(expression: Expression, fields: dict[str, Value], is_readable: bool)
 
 
 def news(
-    expression: Expression, fields: dict[str, Value], is_readable: bool, is_waiting: bool = False
-) -> dict[Place, Truth]:
-    """The values that a message gives to comparisons. The others keep theirs."""
-    values = read(expression, fields, is_readable)
+    expression: Expression, fields: dict[str, Value], is_readable: bool, is_partial: bool, has_by: bool
+) -> dict[Place, Result]:
+    """The results that a message gives to comparisons. The others keep theirs."""
+    truths, results = read(expression, fields, is_readable), {}
+    for place, comparison, is_negated in comparisons(expression):
+        result = comparison.result(fields, truths[place], is_negated)
+        lacks_list = result is Doubt.GONE or comparison.find(fields) == [Gap.EMPTY_LIST]
+        if result is not None and not (is_partial and lacks_list) and not (has_by and result is Doubt.NULL):
+            results[place] = result
+    return results
+
+
+def omitted_lists(expression: Expression, fields: dict[str, Value], waiting: dict[str, Value]) -> set[Place]:
+    """The comparisons whose list is the only top-level member that a message lacks, compared with the waiting one."""
+    names, before = ({name for name in each if name[0] == '.' and name != '.'} for each in (fields, waiting))
     return {
-        place: bool(values[place])
+        place
         for place, comparison, _ in comparisons(expression)
-        if not comparison.keeps_its_value(fields, values[place], is_waiting)
+        if names
+        and comparison.steps
+        and not is_name(comparison.steps[0])
+        and names == before - {comparison.field} != before
     }

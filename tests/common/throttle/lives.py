@@ -3,7 +3,7 @@
 
 Each line of FILE has a "subscription", its "messages", the second at which the life has its "end", and the indexes of the
 messages to "expect", in the order of their arrival. The payloads follow those of real devices; the expectations are
-model-labelled.
+model-labelled. A "reason" says why a life expects a repeat or a miss: the same messages mean the opposite from another device.
 """
 
 import json

@@ -27,6 +27,7 @@ static const struct {
     {".t,.u", "{\"u\":1,\"t\":null}", "{\"u\":1}"},
     {".t,.u", "{\"v\":1}", NULL},
     {".t", "{\"t\":NaN}", "NaN"},
+    {".t,.u,.v", "{\"t\":nan,\"u\":+Inf,\"v\":ovf}", "{\"t\":null,\"u\":null,\"v\":null}"},
     {".t,.u,.v", "{\"t\":NaN,\"u\":-Infinity,\"v\":-1}", "{\"t\":null,\"u\":null,\"v\":-1}"},
     {".t", "\xEF\xBB\xBF{\"t\":1}", "1"},
     {".t", "ON", NULL},

@@ -59,7 +59,7 @@ COUNT_CALLS(enum sf_content, sf_read_place, PLACE, 1,
             (struct sf_message *message, uint32_t slot, struct sf_text *text, struct sf_place *place), (message, slot, text, place))
 COUNT_CALLS(bool, sf_payload_is_no_reading, TRIM, 1, (struct sf_text payload), (payload))
 COUNT_VOID_CALLS(sf_comparisons_read, COMPARE,
-            (const struct sf_delivery *delivery, struct sf_message *message, struct sf_comparison_update *updates), (delivery, message, updates))
+            (const struct sf_delivery *delivery, struct sf_message *message, bool is_partial, struct sf_comparison_update *updates), (delivery, message, is_partial, updates))
 COUNT_VOID_CALLS(sf_comparisons_lack_readings, LACK,
             (const struct sf_delivery *delivery, struct sf_message *message, bool is_no_reading, uint64_t *bits), (delivery, message, is_no_reading, bits))
 /* clang-format on */

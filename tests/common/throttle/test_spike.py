@@ -97,7 +97,7 @@ def test_a_field_without_a_number_gets_a_note() -> None:
 
 
 def test_match_says_why_a_payload_is_broken() -> None:
-    payload = '{"t":1,"h":nan}'
+    payload = '{"t":1,"h":}'
     for text in ['every:1m&mean:.t', 'spike:.t:5', 'spike:.t:5&$payload!=x']:
         assert (
             'match says why'

@@ -64,6 +64,12 @@ def find(text: str, field: Field) -> str:
     return text[at : json.JSONDecoder().raw_decode(text, at)[1]]
 
 
+def text_of(value: str) -> str:
+    if json.loads(value) in ([], {}):
+        return value[0] + value[-1]
+    return str(json.loads(value)) if value[0] == '"' else value
+
+
 def deliver(text: str, fields: list[Field]) -> str | None:
     try:
         json.loads(text)
@@ -71,7 +77,7 @@ def deliver(text: str, fields: list[Field]) -> str | None:
         return text
     found = {str(field[-1]): value for field in fields if (value := find(text, field)) != 'null'}
     if len(fields) == 1:
-        return next((str(json.loads(value)) if value[0] == '"' else value for value in found.values()), None)
+        return next(map(text_of, found.values()), None)
     values = (
         f'{json.dumps(name, ensure_ascii=False)}:{"null" if value[-1] in "Ny" else value}'
         for name, value in found.items()

@@ -32,10 +32,10 @@ class Message:
         if self.v is not None:
             elements = [f'{{"n":"t","v":{self.v}}}', f'{{"n":"h","v":{60 - self.v}}}']
             text += f',"v":{self.v},"e":[{elements[self.rssi]},{elements[1 - self.rssi]}]'
-            text += ',"hot":1,"level":"high"' if self.v > 30 else ',"hot":0,"level":"low"'
+            text += ',"hot":1,"level":{"is":"high"}' if self.v > 30 else ',"hot":0,"level":{"is":"low"}'
         else:
-            text += f',"hot":"{["nan", "Unavailable", "UNKNOWN"][self.id % 3]}","mode":{self.state}'
-            text += ',"level":"unavailable"' if self.state else ',"level":null'
+            text += f',"hot":"{["nan", "Unavailable", "UNKNOWN"][self.id % 3]}","mode":{self.state},"e":[{{"n":"t"}}]'
+            text += ',"level":{"is":"unavailable"}' if self.state else ',"level":null'
         if self.action:
             text += ',"action":"single"'
         if self.padding:
@@ -193,7 +193,7 @@ ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is 
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 STAYS_HIGH = replace(
     STAYS,
-    filter='becomes:10s&.level=high',
+    filter='becomes:10s&.level.is=high',
     truth=lambda m: not is_unavailable(m) and is_hot(m),
     is_null=lambda m: m.is_readable and m.v is None and not is_unavailable(m),
     lacks_reading=is_unavailable,

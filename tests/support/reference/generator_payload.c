@@ -187,7 +187,8 @@ static void add_labelled(struct writer *writer, size_t depth) {
 }
 
 static void add_value(struct writer *writer, size_t depth) {
-    static const char *const words[] = {"true", "false", "null", "NaN", "-Infinity", "\"5 \xB0\""};
+    static const char *const words[] = {"true",      "false", "null", "nan",
+                                        "-Infinity", "+INF",  "ovf",  "\"5 \xB0\""};
     static const char *const identifiers[] = {"18446744073709551614", "18446744073709551615",
                                               "-18446744073709551615", "\"18446744073709551614\""};
     size_t kind = pick(writer, depth < 3 ? 10 : 5);

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "filter/json/json.h"
-#include "tests/support/reference/reference.h"
+#include "tests/support/reference/reference_internal.h"
 
 const char *const json_steps[] = {"a", "b", "\xC3\xA9\"/", "a name of seventeen"};
 const size_t n_json_steps = sizeof json_steps / sizeof json_steps[0];
@@ -140,16 +140,18 @@ static size_t character_bytes(const char *text, size_t bytes) {
     return 1;
 }
 
-/* The length of a value at the start of `text` that jansson does not know; 0: there is none. */
-static size_t unknown_value_bytes(const char *text, size_t bytes) {
-    static const char *const values[] = {"NaN", "Infinity", "-Infinity"};
-    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
-        size_t n = strlen(values[i]);
-        if (bytes >= n && memcmp(text, values[i], n) == 0) {
-            return n;
-        }
+/* The length of a value at `at` that jansson does not know; 0: there is none. As a whole document, it must be spelt as in
+ * JavaScript. */
+static size_t unknown_value_bytes(const char *text, size_t at, size_t bytes) {
+    const size_t n = ref_not_finite_bytes(text + at, bytes - at);
+    if (n == 0 || ref_trim((struct ref_text){text, bytes}).bytes > n) {
+        return n;
     }
-    return 0;
+    const struct ref_text word = {text + at, n};
+    const bool is_value = ref_equal(word, (struct ref_text){"NaN", 3}) ||
+                          ref_equal(word, (struct ref_text){"Infinity", 8}) ||
+                          ref_equal(word, (struct ref_text){"-Infinity", 9});
+    return is_value ? n : 0;
 }
 
 /* Write a document so that jansson takes what the engine takes too. */
@@ -158,7 +160,7 @@ static struct copy copy_for_jansson(const char *text, size_t bytes) {
     must(copy.text != NULL);
     bool in_string = false;
     for (size_t at = 0; at < bytes;) {
-        size_t n = in_string ? 0 : unknown_value_bytes(text + at, bytes - at);
+        size_t n = in_string ? 0 : unknown_value_bytes(text, at, bytes);
         if (n > 0) {
             static const char start[] = "{\"" UNKNOWN_VALUE "\":\"";
             add(&copy, start, sizeof start - 1);

@@ -3,7 +3,7 @@
  * The engine's JSON reader (filter/json/json.h) beside jansson: the same verdict on what is JSON, the same values at the same
  * paths. They differ on purpose in this:
  *
- * - jansson refuses a byte order mark, NULs at the end, NaN, Infinity and strings that are not UTF-8, so it gets others;
+ * - jansson refuses a byte order mark, NULs at the end, words such as nan, and strings that are not UTF-8, so it gets others;
  * - jansson refuses half a surrogate pair, which is U+FFFD for the engine: it gets \uFFFD there;
  * - it refuses numbers beyond a double and a NUL in the name of a member: such documents are not compared;
  * - it takes a NUL byte after a value as the end of the document, whatever follows;
