@@ -19,7 +19,7 @@ const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
 const SCRIPTS =
-    'dom mqtt subscription fields conditions choices same-element changes message feed history nulls scopes ' +
+    'dom mqtt subscription fields conditions choices same-element changes message feed history scopes ' +
     'menu-items boxes answers preview';
 for (const name of SCRIPTS.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
@@ -297,7 +297,7 @@ const cases = {
             ['#?becomes:3m&skip:first&.ENERGY.Power<5', LEAK, 'once', {}, [NEW_LEAK]],
             ['#?becomes:3m&skip:first&.battery<5', LEAK, 'condition', {},
                 ['New filter: #?.water_leak=true',
-                    'Both at once: #?becomes:3m&skip:first&sql:.battery < 5 AND .water_leak IS NOT NULL AND .water_leak = TRUE']],
+                    'Both at once: #?becomes:3m&skip:first&.battery<5&.water_leak=true']],
             ['#?becomes&.battery<20', T, 'once', {},
                 ['New alarm: z/climate?becomes&.t<21.5', 'Both at once: #?becomes&.battery<20&.t<21.5']],
             ['z/oven?becomes&.t>80', 'z/oven .mode', 'once', {},
@@ -695,44 +695,13 @@ const cases = {
             ['itself', 'inside', 'inside'],
         );
     },
-    'null cancels the wait of a timed alarm': () => {
-        const JAM = ".error IS NOT NULL AND .error = 'jam'";
-        const jam = {relation: '=', value: 'jam'};
+    'a field that is sometimes null': () => {
         // prettier-ignore
         checkExamples([
-            ['#?', 'press .error', 'lasted', jam, `press?becomes:10m&sql:${JAM}`],
-            ['#?', 'press .error', 'finished', jam, `press?becomes:3m&skip:first&sql:${JAM}`],
-            ['#?', 'press .error', 'once', jam, 'press?becomes&.error=jam'],
+            ['#?', 'press .error', 'lasted', {relation: '=', value: 'jam'}, 'press?becomes:10m&.error=jam'],
             ['#?', 'press .error', 'lasted', {}, 'press?becomes:10m&sql:.error IS NULL'],
             ['#?', 'press .code', 'condition', {relation: 'null'}, 'press?sql:.code IS NULL'],
-            ['#?', 'press .power', 'lasted', {}, 'press?becomes:10m&sql:.power IS NOT NULL AND .power < 2'],
-            ['press?becomes:1m&.code!=0', 'press .code', 'lasted', {},
-                "press?becomes:1m&sql:.code IS NOT NULL AND .code <> '0'"],
-            [`press?becomes:1m&sql:${JAM}`, 'press .error', 'lasted', {amount: '5s'}, `press?becomes:5s&sql:${JAM}`],
-            [`press?becomes:1m&sql:${JAM}`, 'press .error', 'condition', {value: 'hot'}, [
-                "Replace it: press?becomes:1m&sql:.error IS NOT NULL AND .error = 'hot'",
-                `One or the other: press?becomes:1m&sql:.error IS NOT NULL AND (.error = 'jam' OR .error = 'hot')`,
-                'New alarm: press?becomes&.error=hot']],
-            /* With a guard, an idle machine would finish after each null. */
-            ['#?', 'press .power', 'finished', {}, 'press?becomes:3m&skip:first&.power<2'],
-        ]);
-    },
-    'a message without the field does not cancel that wait': () => {
-        const FILL = `$payload NOT CONTAINS '"job":null' AND .job = 'fill'`;
-        const fill = {relation: '=', value: 'fill'};
-        publish('lathe/a', '{"stop": null}');
-        for (const payload of ['{"rpm": 1}', '{"stop": "hot"}']) publish('lathe/b', payload);
-        for (const payload of ['{"tool":{"wear":null}}', '{"wear":null}']) publish('drill', payload);
-        // prettier-ignore
-        checkExamples([
-            ['#?', 'pump .job', 'lasted', fill, `pump?becomes:10m&sql:${FILL}`],
-            [`pump?becomes:1m&sql:${FILL}`, 'pump .job', 'lasted', {amount: '5s'}, `pump?becomes:5s&sql:${FILL}`],
-            ['pump?becomes:1m&partial&.job=fill&.bar>2', 'pump .job', 'lasted', {},
-                `pump?becomes:1m&partial&sql:${FILL} AND .bar > 2`],
-            ['lathe/+?', 'lathe/a .stop', 'lasted', {...fill, topic: 'lathe/+'},
-                `lathe/+?becomes:10m&sql:$payload NOT CONTAINS '"stop": null' AND .stop = 'fill'`],
-            /* The null of .tool.wear has the same text. */
-            ['#?', 'drill .wear', 'lasted', fill, 'drill?becomes:10m&.wear=fill'],
+            ['#?', 'press .power', 'lasted', {}, 'press?becomes:10m&.power<2'],
         ]);
     },
     'the same element of a list': checkSameElement,
@@ -751,9 +720,9 @@ function pick(list) {
 
 /** A reader of its own, for the simple filters that the menus write. */
 function read(filter) {
-    const [head, sql] = filter.replace(/ANY\(|[()]|\$payload NOT CONTAINS '.*?' AND /g, '').split(/(?:^|&)sql:/);
+    const [head, sql] = filter.replace(/ANY\(|[()]/g, '').split(/(?:^|&)sql:/);
     const clauses = head.split('&').filter(Boolean);
-    const written = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(/ AND | OR /) ?? [])].map(
+    const conditions = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(/ AND | OR /) ?? [])].map(
         (text) => {
             const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
             const relation = {'<>': '!=', 'IS NOT': '!=', IS: '='}[sign] ?? sign;
@@ -763,12 +732,6 @@ function read(filter) {
         },
     );
     const options = clauses.filter((clause) => !/[<=>]/.test(clause));
-    const isGuard = ({name, text}) =>
-        text == name + '!=null' &&
-        /IS NOT NULL AND/.test(sql) &&
-        /^becomes:|&becomes:/.test(head) &&
-        written.some((other) => other.name == name && other.value != 'null');
-    const conditions = written.filter((condition) => !isGuard(condition));
     const has = (word) => options.some((option) => option.startsWith(word));
     return {
         options,

@@ -173,24 +173,6 @@ function withTypedCondition({why, answers}, menu, condition, fresh) {
  * @returns {Outcome}
  */
 function proposalsFor(menu, item, boxes) {
-    const guarded = (/** @type {Proposal} */ proposal) => {
-        const {name, filter, hasIf} = proposal;
-        const kept = name == 'new' ? [] : guardsIn(menu.filter);
-        const needed = item.compares || hasIf ? neededGuards(proposal, menu.message) : [];
-        return {...proposal, filter: withGuards(filter, [...kept, ...needed])};
-    };
-    const outcome = unguardedProposals({...menu, filter: withoutGuards(menu.filter)}, item, boxes);
-    return {...outcome, proposals: outcome.proposals.map(guarded), fresh: outcome.fresh && guarded(outcome.fresh)};
-}
-
-/**
- * The same for a filter without the guards of nulls.js.
- * @param {Menu} menu
- * @param {Item} item
- * @param {Boxes} boxes
- * @returns {Outcome}
- */
-function unguardedProposals(menu, item, boxes) {
     const choice = choiceOf(menu, item, boxes);
     const condition = typedCondition(menu, item, boxes);
     /** @type {Question} */

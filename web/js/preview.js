@@ -71,21 +71,6 @@ function mixingCaution({message, identifiers}, filter) {
 }
 
 /**
- * What null does to a condition. Filters do not tell it from a missing field.
- * @param {Field} field
- * @param {Message} message
- * @param {string} filter
- */
-function nullCaution(field, message, filter) {
-    const without = `message without ${plainText(field.path)}`;
-    if (filter.includes(`${field.sql} IS NULL`)) return `A ${without} counts as null too.`;
-    if (filter.includes(guardOf(field.sql)))
-        return optionIn(filter, WAITS) ? `Null cancels the wait, and so does a ${without}.` : '';
-    if (guardsIn(filter).some((guard) => isGuardOf(guard, field.sql, filter))) return '';
-    return optionIn(filter, WAITS) && hasBeenNull(field, message) ? 'Null does not cancel the wait.' : '';
-}
-
-/**
  * What may surprise in a proposal.
  * @param {Menu} menu
  * @param {Item} item
@@ -104,7 +89,10 @@ function cautionFor(menu, item, {topic, filter}) {
             passesOthers &&
             nTopics > nWithField &&
             `It also delivers ${counted(nTopics - nWithField, 'topic')} without ${plainText(field.path)}.`,
-        field && item.compares && nullCaution(field, menu.message, filter),
+        field &&
+            item.compares &&
+            filter.includes(`${field.sql} IS NULL`) &&
+            `A message without ${plainText(field.path)} counts as null too.`,
         excluded && 'With "is not", no element may have this value.',
         isApart && 'Different elements of the list can meet these conditions.',
         mixingCaution(menu, filter),
