@@ -125,6 +125,10 @@ def open_editor() -> None:
     browser.click('#edit')
 
 
+def save_picture(name: str) -> None:
+    browser.save_picture(f'{os.environ["TEST_PICTURES"]}/{name}.png')
+
+
 def check_accessibility() -> None:
     axe = Path(SOURCE, '.deps/axe/node_modules/axe-core/axe.min.js')
     if not axe.exists():

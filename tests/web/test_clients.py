@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the console says about real clients while their messages change."""
 
-import os
 import re
 
 import pytest
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client
 from connection import Connection
-from page import await_counts, browser, check_accessibility, open_page, says, start, texts, try_filter
+from page import await_counts, browser, check_accessibility, open_page, save_picture, says, start, texts, try_filter
 from webdriver import TAB
 
 pytestmark = pytest.mark.usefixtures('console')
@@ -43,10 +42,6 @@ BROKEN_WORDS = '''const broken = [], range = new Range();
             if (range.getClientRects().length > 1) broken.push(word);
         }
     return broken'''
-
-
-def save_picture(name):
-    browser.save_picture(f'{os.environ["TEST_PICTURES"]}/{name}.png')
 
 
 def test_each_answer_is_about_the_message_that_is_shown():
@@ -98,6 +93,16 @@ def test_a_client_whose_filter_was_refused_is_told_so():
     broker.subscribe('alone', '$share/g/' + wrong)
     broker.subscribe('replacing', 'orders/%2B?.amount<5', wrong)
     broker.run('mosquitto_sub', '-i', 'gone', '-E', '-t', wrong)
+    broker.subscribe('passing', 'orders/%2B?.amount>5', wrong)
+    broker.subscribe('both', wrong, 'orders/new?.amount<5')
+    broker.subscribe('narrowed', wrong)
+    broker.subscribe('moved', wrong)
+    broker.run('mosquitto_sub', '-i', 'narrowed and gone', '-E', '-t', wrong)
+    broker.run('mosquitto_sub', '-i', 'narrowed and gone', '-E', '-t', 'orders/new?.amount>0')
+    broker.clocks.pass_time(1000)
+    broker.subscribe('narrowed', 'orders/new?.amount<5')
+    broker.subscribe('replacing', '%23?.amount<0')
+    broker.subscribe('moved', 'orders/old?.amount>0')
     broker.subscribe('mended', wrong, right)
     broker.subscribe('elsewhere', 'returns?.amount<>0', 'other')
     Client(broker).publish([('orders/new', LARGE)], retain=True)
@@ -107,13 +112,18 @@ def test_a_client_whose_filter_was_refused_is_told_so():
         ('alone', '– its filter was refused', True),
         ('replacing', '– held back', True),
         ('gone', '– its filter was refused', True),
+        ('passing', '? passes its filters', True),
+        ('both', '– held back', True),
+        ('narrowed and gone', '– not connected', False),
+        ('narrowed', '– held back', False),
+        ('moved', '– its filter was refused', True),
         ('mended', '? passes its filters', False),
         ('elsewhere', '? unknown', False),
     ]:
         browser.type('#client', client)
         says('#client-verdict', verdict)
         card = browser.text('#client-card')
-        assert (wrong in card, 'access control' not in card) == (is_told, is_told), card
+        assert (wrong in card, 'access control' in card) == (is_told, 'passes' in verdict or 'unknown' in verdict), card
 
 
 def test_an_offline_client_gets_no_green_tick():
@@ -176,6 +186,43 @@ def subscriber(broker, name, subscription):
     return client
 
 
+def test_workers_take_turns():
+    broker = start()
+    filters = {'large': '?.amount>100', 'huge': '?.amount>500', 'any': '', 'rare1': '?.amount<5', 'rare2': '?.amount<5'}
+    workers = {name: Connection(broker.port, name, '') for name in filters}
+    for name, worker in workers.items():
+        worker.subscribe('$share/w/jobs' + filters[name])
+    workers.pop('huge').disconnect(3600)  # so that it gets none of the jobs that it matches
+    open_page(broker.address + '#topic=$share/w/jobs', as_tree=True)
+    await_counts()
+    amounts = [1] + [50, 200, 900] * 3
+    Client(broker).publish([('jobs', f'{{"amount":{amount}}}') for amount in amounts], qos=1)
+    says('#payload', '900')
+    says('#caveats', 'takes turns')
+    for name in 'large', 'huge', 'any':
+        browser.type('#client', name)
+        browser.wait(f'$("tried").querySelector("a")?.hash.endsWith("={name}")')
+        says('#client-verdict', '? one of the matching members gets it')
+        assert not re.search('✓|first check|TRUE', browser.text('#client-card')), name
+        save_picture(f'worker-{name}')
+    browser.type('#client', 'rare1')
+    says('#client-verdict', '– held back')
+
+    browser.click('nav [data-view=filters]')
+    says('#filters', 'huge offline $share/w/jobs .amount>500 3 taken by other members 0 7 30 % match')
+    says('#filters', 'any $share/w/jobs no filter')
+    save_picture('workers')
+    names = texts('#filters td:first-child a')
+    shares = dict(zip(names, texts('#filters td.whole')))
+    assert shares == {name: f'{n} % match' for name, n in zip(filters, (60, 30, 100, 10, 10))}
+    passed = dict(zip(names, texts('#filters [data-name=passed]')))
+    for name, worker in workers.items():
+        worker.ping()
+        assert passed[name] == str(len(worker.inbox)), name
+    browser.type('#search', 'rare2')
+    says('#filters', 'none in its turns')
+
+
 @pytest.mark.parametrize('device', ['pointer', 'keyboard'])
 def test_rows_keep_their_places_but_not_their_old_values(device):
     broker = start()
@@ -229,6 +276,8 @@ def test_the_table_fits_a_narrow_window_and_breaks_no_word():
         save_picture(f'clients-{width}')
         assert browser.run('return $("filters-table").scrollWidth <= $("filters-table").clientWidth'), width
         assert browser.run(BROKEN_WORDS) == [], width
+        label = browser.run('return getComputedStyle(all("#filters-table thead tr")[0], "::before").content')
+        assert (label == '"Sort by"') == (width <= 1200), 'only a wide table has its headings above its columns'
 
 
 def test_the_card_follows_a_client_that_corrects_its_filter_and_leaves():

@@ -123,7 +123,8 @@ const addressOf = (topic, filter, hasPrefix, client) =>
     '#' + new URLSearchParams({topic, filter, ...(hasPrefix && {first: 'true'}), ...(client && {client})});
 
 /** A client's filter for the editor. A prefix keeps the client's spelling. @param {Listed} subscription */
-const filterOfListed = ({expression, prefix = ''}) => splitSubscription(prefix)?.[1] ?? readableFilter(expression);
+const filterOfListed = ({expression, prefix = '', noFilter}) =>
+    noFilter ? '' : (splitSubscription(prefix)?.[1] ?? readableFilter(expression));
 
 /**
  * A link that tries a client's subscription.
