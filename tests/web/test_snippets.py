@@ -15,8 +15,9 @@ from urllib.parse import urlencode
 import manual
 import pytest
 from broker import ANONYMOUS, CONTROL, LISTENERS, WEBSOCKETS, Client
-from cases import to_close
+from cases import not_installed, to_close
 from page import (
+    await_counts,
     browser,
     check_accessibility,
     choose_target,
@@ -30,7 +31,7 @@ from page import (
     texts,
     try_filter,
 )
-from programs import PROGRAMS, installed
+from programs import PROGRAMS, installed, works
 from webdriver import END, HOME, LEFT, RIGHT, TAB
 
 pytestmark = pytest.mark.usefixtures('console')
@@ -157,6 +158,28 @@ def test_refusal_is_printed(setting, complaint):
     broker.start()
     for command in commands:
         Program(command).prints(complaint)
+
+
+def test_each_program_prints_the_messages_that_the_console_has_marked():
+    pythons = [interpreter for name, interpreter in installed() if name == 'Python']
+    if not any(works(*python, 'import paho.mqtt.enums') for python in pythons):
+        not_installed.add('Paho 2')
+    broker = start()
+    open_page(broker.address)
+    offer('küche/#', r"""changed:.t&by:1&sql:.note <> 'a "b" \ #1 + $x'""")
+    await_counts()
+    programs = [Program([*interpreter, snippet(name)]) for name, interpreter in installed()]
+    await_filters(broker, len(programs))
+    readings = [(20, 'ü'), (20.5, ''), (25, 'a "b" \\ #1 + $x'), (21, '°C'), (21, ''), (30, 'last')]
+    Client(broker).publish(
+        [('küche/1', json.dumps({'t': t, 'note': note}, ensure_ascii=False)) for t, note in readings]
+    )
+    browser.wait(f'replay.live.all == {len(readings)}')
+    marked = browser.run('return [...replay.delivered.values()].map(({topic, payload}) => `${topic} ${payload}\\n`)')
+    assert len(marked) == 3
+    for program in programs:
+        printed = (line for line in program.process.stdout if line.startswith('küche'))
+        assert [next(printed) for _ in marked] == marked, program.process.args
 
 
 def test_after_a_refused_login_a_program_goes_on_or_fails():
