@@ -19,9 +19,11 @@ from page import (
     click_row,
     copy,
     has_value,
+    open_editor,
     open_page,
     open_snippets,
     pasted,
+    save_picture,
     says,
     snippet,
     start,
@@ -70,7 +72,7 @@ HOUSE = [
 # fmt: on
 
 
-def open_house(messages: list[Message] = HOUSE, options: str = '') -> None:
+def open_house(messages: list[Message] = HOUSE, options: str = '') -> Broker:
     broker = start(ANONYMOUS + WEBSOCKETS, CONTROL + options)
     browser.look(1366, 650)
     open_page(broker.address, as_tree=True)
@@ -78,6 +80,7 @@ def open_house(messages: list[Message] = HOUSE, options: str = '') -> None:
     Client(broker).publish(messages)
     browser.wait(f'replay.live.all == {len(messages)}')
     settle()
+    return broker
 
 
 def settle() -> None:
@@ -688,6 +691,51 @@ def test_an_option_that_is_switched_off_is_not_a_conflict() -> None:
     assert texts('.has-question #question') == [], texts('#question')
     says('#menu-hint', 'The broker would refuse this')
     has_value('#filter', '.battery<20')
+
+
+@pytest.mark.parametrize('n_items', [400, 5000])
+def test_a_large_message_has_all_its_fields(n_items: int) -> None:
+    def order(total: int) -> Message:
+        items = [{'id': f'i{i}', 'n': i, 'v': 1, 'note': 'x' * 50 * (n_items > 400)} for i in range(n_items)]
+        return 'orders', json.dumps({'items': items, 'site': 'A', 'total': total})
+
+    def click_value(text: str) -> None:
+        user.row('#payload', text)
+        browser.find('#menu[open]')
+
+    broker = open_house([order(3), order(7), ('other', '{"site":"B"}')])
+    user = Mouse()
+    user.topic('orders')
+    click_value('total: 7')
+    user.click('[name=relation][value=">"]')
+    user.type('#threshold', '5')
+    user.choose('condition')
+    has_value('#plot-field', '.total')
+    assert len(texts('#plot-card:not([hidden]) circle')) == 2
+    click_value('site: "A"')
+    says('#scopes', 'Any topic with this field 2')
+    save_picture(f'large-{n_items}')
+    user.choose('condition')
+    has_value('#filter', '.total>5&.site=A')
+
+    # The console lists neither of these fields, but only one of them is missing.
+    try_filter('orders', '.items[id:i399].n>5&.items[id:i399].total>5')
+    settle()
+    click_value('site: "A"')
+    user.click('[data-choice=condition] button')
+    says('#question', 'needs .items[id:i399].total, which this topic has not had')
+    browser.press(ESCAPE)
+
+    witness = Client(broker)
+    witness.subscribe('orders')
+    open_editor()
+    browser.run('$("message-payload").focus()')
+    browser.press(' ')
+    user.click('#publish')
+    says('#published', 'Published')
+    save_picture(f'editor-{n_items}')
+    [(_, published)] = witness.received()
+    assert published == order(7)[1] + ' '
 
 
 def test_a_fault_that_null_has_ended_raises_no_timed_alarm() -> None:

@@ -10,21 +10,8 @@ const MAX_COMPARED_BYTES = 10000; /* of a payload, for a row */
 const CLEAR_CHANGE = 0.01; /* a meter's total changes too, but by less than this share */
 const NOISE = /^(linkquality|lqi|rssi|signal|snr|seq|uptime(sec)?|heap|elapsed)$/i; /* they change with every message */
 
-/** @type {WeakMap<Message, {text: string, values: Map<string, string>}>} so that a payload is not parsed for each comparison */
-let knownValues = new WeakMap();
-setInterval(() => (knownValues = new WeakMap()), 10000);
 /** @type {WeakMap<Message, Map<string, number>>} each message inherits from the previous one, so that a row keeps its order */
 const knownChanges = new WeakMap();
-
-/** The values of a message, by path. @param {Message} message */
-function valuesOf(message) {
-    let known = knownValues.get(message);
-    if (known?.text !== textIn(message)) {
-        known = {text: textIn(message), values: new Map(fieldsOf(message).map(({path, value}) => [path, value]))};
-        knownValues.set(message, known);
-    }
-    return known.values;
-}
 
 /**
  * The fields of a message that were different in an earlier one.
@@ -33,10 +20,10 @@ function valuesOf(message) {
  * @returns {Map<string, string | undefined>} by path, the earlier value; undefined: the field is new
  */
 function differences(message, earlier) {
-    const before = valuesOf(earlier ?? message);
+    const {values: before, isComplete} = contentsOf(earlier ?? message);
     return new Map(
         [...valuesOf(message)]
-            .filter(([path, value]) => before.get(path) !== value)
+            .filter(([path, value]) => before.get(path) !== value && (isComplete || before.has(path)))
             .map(([path]) => [path, before.get(path)]),
     );
 }
@@ -66,11 +53,12 @@ function changesUpTo(message, depth = MAX_EARLIER) {
  * The fields of a message: first those that a filter reads, then those that change. Times and noise come last.
  * @param {Message} message
  * @param {string} filter
+ * @param {Field[]} [unsorted]
  */
-function fieldsFor(message, filter) {
+function fieldsFor(message, filter, unsorted = fieldsOf(message)) {
     const reading = readingOf(filter);
     const changes = changesUpTo(message);
-    const fields = fieldsOf(message).map((field) => {
+    const fields = unsorted.map((field) => {
         const use = reading(field);
         const isLast = use == 'ignored' || isTimestamp(field) || NOISE.test(field.name);
         const interest = isLast ? -1 : (changes.get(field.path) ?? 0);

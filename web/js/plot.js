@@ -8,8 +8,10 @@
 /** @typedef {{message: Message, time: number, value: number}} Point */
 
 const MAX_POINTS = 150;
+const MAX_PLOTTED_BYTES = 15e6; /* of the payloads, which are parsed again for each field that the user chooses */
 const MARGIN = {left: 48, right: 8, top: 10, bottom: 22};
 const TICK_PIXELS = 45; /* the least distance of the horizontal lines */
+const TIMED_THROTTLE = /^(every|cooldown|refresh):/; /* its intervals depend on when the client has subscribed */
 const axisNumber = new Intl.NumberFormat('en', {notation: 'compact', maximumSignificantDigits: 5}).format;
 
 let wantedPath = ''; /* the user's choice */
@@ -23,8 +25,7 @@ const plotted = new WeakMap();
 function valueAt(message, path) {
     const known = plotted.get(message);
     if (known?.path == path) return known.value;
-    const field = fieldsOf(message).find((field) => field.path == path);
-    const value = field ? numberIn(field) : NaN;
+    const value = numberIn({value: valueIn(message, path) ?? ''});
     plotted.set(message, {path, value});
     return value;
 }
@@ -37,7 +38,7 @@ function valueAt(message, path) {
 function pointsOf({path}) {
     return [...feed.log.values()]
         .filter((message) => message.topic == chosen.topic && replay?.fates.has(message))
-        .slice(-MAX_POINTS)
+        .slice(-Math.min(MAX_POINTS, Math.ceil(MAX_PLOTTED_BYTES / chosen.bytes)))
         .map((message) => ({message, time: message.time, value: valueAt(message, path)}))
         .filter(({value}) => !isNaN(value));
 }
@@ -78,6 +79,7 @@ function showPlot() {
     show($('plot-field'), ...fields.map(({path}) => make('option', {value: path}, plainText(path))));
     if (input('plot-field').value != field.path) input('plot-field').value = field.path;
     show($('plot-result'), statistic ? `◆ ${kindOf(statistic).slice(0, -1)}` : '');
+    $('plot-caveat').hidden = !optionIn(filter, TIMED_THROTTLE);
     show($('plot'), ...drawPlot(points, statistic ? resultsOf(points, field) : [], thresholdsOf(filter, field)));
 }
 

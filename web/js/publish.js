@@ -31,7 +31,7 @@ function showEditor(isOpen) {
     if (chosenAs == 'placeholder') choose(example, 'placeholder');
     input('message-topic').value = chosen.topic;
     input('message-properties').value = chosen.properties.map((pair) => pair.join('=')).join('\n');
-    input('message-payload').value = readable(chosen.decoded ?? chosen.payload ?? '');
+    input('message-payload').value = chosen.decoded ?? chosen.payload ?? '';
     input('message-payload').placeholder = payloadRemark(chosen, 16);
     /* Never those of the chosen message: a command that is retained by mistake would be repeated. */
     input('message-qos').value = String(Math.min(1, mqtt?.maxQos ?? 1));
@@ -120,7 +120,10 @@ $('edit').onclick = () => {
     showChosen();
     refreshSoon();
 };
-$('publish').onclick = async () => {
+/* A double click or a key that is held down publishes once: a second TOGGLE would undo the first. */
+$('publish').onkeydown = (event) => void (event.repeat && event.key == 'Enter' && event.preventDefault());
+$('publish').onclick = async ({detail: nClicks}) => {
+    if (nClicks > 1) return;
     show($('published'));
     const caveat = flagsInEditor().$qos == 0 ? ' With QoS 0, the broker does not say whether it has accepted it.' : '';
     try {

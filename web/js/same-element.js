@@ -12,10 +12,10 @@ const jsonConstantInSql = (text) =>
 
 /** The values that a field has in the topics' last messages. @param {string} key of a key-value clause */
 function seenValuesOf(key) {
-    const endOfName = /\w*$/.exec(unescapeKv(key))?.[0] ?? ''; /* saves parsing most other messages */
+    const trace = traceOf(key);
     return [...seen.latest.values()]
-        .filter((message) => textIn(message).includes(endOfName))
-        .flatMap(fieldsOf)
+        .filter((message) => textIn(message).includes(trace))
+        .flatMap((message) => fieldsOf(message).concat(searchField(message, key) ?? []))
         .filter((field) => [field, inAnyElement(field) ?? field].some((f) => isNameOf(key, f)));
 }
 

@@ -24,7 +24,7 @@ function showViewer(message, filter) {
     if (message == viewed.message && text === viewed.text && filter === viewed.filter) return;
     if (message.topic != viewed.message?.topic) memberRows.clear();
     viewed = {message, text, filter};
-    const root = payloadField(text, Infinity);
+    const root = payloadField(text);
     showTree('payload', text == '' ? [] : [root], message, filter);
     showTree('properties', [...propertyFields(message), ...attributeFields(message)], message, filter);
     showSentences('payload-remark', [text == '' && payloadRemark(message, MAX_HEX_BYTES)]);
