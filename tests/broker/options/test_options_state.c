@@ -118,7 +118,7 @@ static void test_a_deferred_repeat_replaces_a_dropped_value(void) {
 static void test_a_repeat_replaces_a_denied_message_that_was_too_large_to_keep(void) {
     char large[4000];
     snprintf(large, sizeof large, "{\"id\":7,\"pad\":\"%03000d\"}", 0);
-    begin(NO_STATE ACL "plugin_opt_max_waiting_bytes_per_client 3000\n");
+    begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 3000\n" ACL);
     struct raw *raw = slow_reader_of("%2B/x?changed:.id&per:.id&get:.id", 1);
     report("secret/x", large);
     report("open/x", "{\"id\":7}");

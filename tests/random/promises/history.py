@@ -41,11 +41,12 @@ class History:
     subscribers: list[Subscriber]
     steps: list[Step]
     queue: int = 1000
-    per_topic: bool = False
+    per_topic: bool = False  # that setting has its default, and is not false
     upgrades: bool = False  # upgrade_outgoing_qos
     is_recommended: bool = False  # recommended.py
     is_busy: bool = False  # clients get other messages all the time
     is_plant: bool = False  # the devices speak Sparkplug (plant.py)
+    has_access_plugin: bool = False  # it checks the ACL, so our plugin cannot tell what that hides
 
     def only(self, name: str) -> 'History':
         """Without the other subscribers, but at the same times."""
@@ -212,6 +213,12 @@ def random_steps(random: Random, weights: dict[str, int], clients: list[str], de
             yield name,
 
 
+def kept_apart(subscriber: Subscriber) -> Subscriber:
+    """Its per:$topic[n] joins no topics."""
+    keys = {jobs.device: jobs.topic_and_device, jobs.gateways: jobs.PLAIN.key}
+    return replace(subscriber, jobs=tuple(replace(job, key=keys.get(job.key, job.key)) for job in subscriber.jobs))
+
+
 def random_history(
     mix: str, seed: int, store: str, upgrades: bool, left_out: list[str], largest_burst: int, collides: bool = False
 ) -> History:
@@ -219,16 +226,10 @@ def random_history(
     weights = MIXES[mix]
     has_secrets = 'secret' in weights
 
+    has_access_plugin = has_secrets and seed % 4 == 3
+
     def usable(candidates: list[Job]) -> list[Job]:
-        return [
-            (
-                replace(job, key=jobs.topic_and_device)
-                if has_secrets and job.key is jobs.device
-                else replace(job, key=jobs.PLAIN.key) if has_secrets and job.key is jobs.gateways else job
-            )
-            for job in candidates
-            if not any(text in job.filter for text in left_out)
-        ]
+        return [job for job in candidates if not any(text in job.filter for text in left_out)]
 
     subscribers = list(random_subscribers(random, usable(jobs.VALUES), usable(jobs.ALARMS)))
     if collides:
@@ -244,13 +245,12 @@ def random_history(
         subscribers = [
             replace(s, qos=recommended.QOS, window=20, role='client', as_published=False) for s in subscribers
         ]
+    if has_secrets:  # with the default settings
+        subscribers = [kept_apart(s) if has_access_plugin or s.role == 'group' else s for s in subscribers]
     steps = list(
         random_steps(
             random, weights, [name for s in subscribers for name in s.clients()], Devices(random, largest_burst)
         )
-    )
-    per_topic = has_secrets and any(
-        'per:.id' in job.filter or 'per:$topic[' in job.filter for s in subscribers for job in s.jobs
     )
     if mix == 'recommended':
         return History(
@@ -261,15 +261,17 @@ def random_history(
             per_topic=True,
             upgrades=recommended.UPGRADES,
             is_recommended=True,
+            has_access_plugin=has_access_plugin,
         )
     return History(
         store,
         subscribers,
         steps,
         SMALL_QUEUE if 'noise' in weights else 1000,
-        per_topic,
+        has_secrets,
         upgrades,
         is_busy=mix == 'busy',
+        has_access_plugin=has_access_plugin,
     )
 
 

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The broker stops if the file is invalid, so we check no syntax. */
+#include "plugin/core/broker/acl_file.h"
+
+#include "common/util/table.h"
+#include "common/util/topic_tree.h"
+#include "plugin/core/broker/broker.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BLANKS " \t\r\n\f\v"
+
+/* No user can have these names, because of the control character. */
+#define ANONYMOUS "\x01"
+#define PATTERNS  "\x02"
+
+/* The lines of one user name. The values of the trees are their topic filters, in acl.text. */
+struct rights {
+    struct topic_tree *granted;
+    struct topic_tree *denied;
+    bool in_table;
+    UT_hash_handle hh;
+};
+
+static struct {
+    enum acl_kind kind;
+    char *path; /* of the start; empty: none */
+    char *text; /* the whole file, cut into words */
+    struct rights *by_user;
+    bool has_id_pattern; /* with %c, for topics that do not begin with $ */
+} acl;
+
+/* ---- which access control the broker has ---- */
+
+enum acl_kind acl_kind(void) {
+    return acl.kind;
+}
+
+/* These plugins of Mosquitto do not restrict access to topics. */
+static bool is_harmless(const char *plugin) {
+    return strstr(plugin, "mosquitto_password_file.so") != NULL ||
+           strstr(plugin, "mosquitto_persist_sqlite.so") != NULL ||
+           strstr(plugin, "mosquitto_sparkplug_aware.so") != NULL;
+}
+
+void acl_file_configure(const struct conf_files *files, bool is_start) {
+    size_t n_plugins = 0; /* this plugin counts too, because its file can have any name */
+    bool is_per_listener = false;
+    const char *path = "";
+    for (const struct conf_line *line = files->lines; line != NULL; line = line->next) {
+        n_plugins += conf_loads_plugin(line) && !is_harmless(line->value);
+        is_per_listener |= strcmp(line->name, "per_listener_settings") == 0 && conf_is_true(line->value);
+        if (strcmp(line->name, "acl_file") == 0) {
+            path = line->value;
+        }
+    }
+    const bool has_file = path[0] != '\0';
+    if (is_start) {
+        acl.path = strdup(path);
+        acl.kind = has_file ? ACL_ONE_FILE : ACL_NONE;
+    }
+    if (!files->is_complete || n_plugins > 1 || (has_file && is_per_listener) || acl.path == NULL ||
+        strcmp(path, acl.path) != 0) {
+        acl.kind = ACL_UNKNOWN;
+    }
+}
+
+/* ---- reading ---- */
+
+static struct rights *find_rights(const char *user) {
+    struct rights *rights;
+    HASH_FIND_STR(acl.by_user, user, rights);
+    return rights;
+}
+
+/* `user` must outlive the result. NULL: out of memory. */
+static struct rights *get_rights(const char *user) {
+    struct rights *rights = find_rights(user);
+    if (rights == NULL && (rights = calloc(1, sizeof *rights)) != NULL) {
+        rights->in_table = true;
+        HASH_ADD_KEYPTR(hh, acl.by_user, user, strlen(user), rights);
+        if (!rights->in_table) {
+            free(rights);
+            return NULL;
+        }
+    }
+    return rights;
+}
+
+/* Cut the first word off *rest. Only a space separates words. */
+static char *take_word(char **rest) {
+    char *word = *rest + strspn(*rest, " ");
+    char *end = word + strcspn(word, " ");
+    *rest = *end == '\0' ? end : end + 1;
+    *end = '\0';
+    return word;
+}
+
+/* `rest` follows the word `topic` or `pattern`. false: out of memory. */
+static bool add_line(const char *user, char *rest, bool is_pattern) {
+    char *word = take_word(&rest);
+    const char *access = rest[0] == '\0' ? "readwrite" : word;
+    char *topic_filter = rest[0] == '\0' ? word : rest + strspn(rest, BLANKS);
+    if (strcmp(access, "write") == 0) {
+        return true;
+    }
+    acl.has_id_pattern |= is_pattern && topic_filter[0] != '$' && strstr(topic_filter, "%c") != NULL;
+    struct rights *rights = get_rights(is_pattern ? PATTERNS : user);
+    /* The tree knows no %c and %u, so each pattern is a candidate for each topic. */
+    return rights != NULL && topic_tree_add(strcmp(access, "deny") == 0 ? &rights->denied : &rights->granted,
+                                            is_pattern ? "#" : topic_filter, topic_filter);
+}
+
+/* false: out of memory. */
+static bool add_lines(char *text) {
+    const char *user = ANONYMOUS;
+    for (char *next, *line = strtok_r(text, "\n", &next); line != NULL; line = strtok_r(NULL, "\n", &next)) {
+        for (size_t n = strlen(line); n > 0 && strchr(BLANKS, line[n - 1]) != NULL; n--) {
+            line[n - 1] = '\0';
+        }
+        const char *word = take_word(&line);
+        const bool is_pattern = strcmp(word, "pattern") == 0;
+        if (strcmp(word, "user") == 0) {
+            user = line + strspn(line, BLANKS);
+        } else if ((is_pattern || strcmp(word, "topic") == 0) && !add_line(user, line, is_pattern)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* false: the file cannot be read, or memory has run out. */
+static bool read_lines(void) {
+    FILE *file = fopen(acl.path, "re");
+    if (file == NULL) {
+        return false;
+    }
+    size_t capacity = 0;
+    const bool is_empty = getdelim(&acl.text, &capacity, '\0', file) <= 0;
+    const bool is_whole = feof(file);
+    (void)fclose(file);
+    return is_whole && (is_empty || add_lines(acl.text));
+}
+
+static void forget_lines(void) {
+    struct rights *rights = acl.by_user;
+    HASH_CLEAR(hh, acl.by_user);
+    for (struct rights *next; rights != NULL; rights = next) {
+        next = rights->hh.next;
+        topic_tree_free(rights->granted);
+        topic_tree_free(rights->denied);
+        free(rights);
+    }
+    free(acl.text);
+    acl.text = NULL;
+    acl.has_id_pattern = false;
+}
+
+void acl_file_read(void) {
+    forget_lines();
+    if (acl.kind == ACL_ONE_FILE && !read_lines()) {
+        acl.kind = ACL_UNKNOWN;
+    }
+}
+
+void acl_file_forget(void) {
+    forget_lines();
+    free(acl.path);
+    memset(&acl, 0, sizeof acl);
+}
+
+/* ---- asking ---- */
+
+struct question {
+    const char *topic;
+    const char *user; /* NULL: anonymous */
+    const char *id;   /* NULL: the lines are not patterns */
+    bool matches;
+};
+
+static void match_line(void *user, void *topic_filter) {
+    struct question *q = user;
+    if (!q->matches && q->id == NULL) {
+        (void)mosquitto_topic_matches_sub(topic_filter, q->topic, &q->matches);
+    } else if (!q->matches && (q->user != NULL || strstr(topic_filter, "%u") == NULL)) {
+        (void)mosquitto_topic_matches_sub_with_pattern(topic_filter, q->topic, q->id, q->user, &q->matches);
+    }
+}
+
+static bool any_matches(const struct topic_tree *lines, struct question question) {
+    topic_tree_visit_covering(lines, question.topic, match_line, &question);
+    return question.matches;
+}
+
+/* No pattern applies to a client with such a name. */
+static bool has_wildcard(const char *name) {
+    return name != NULL && strpbrk(name, "+#") != NULL;
+}
+
+/* The user's own lines come before the patterns. Within each, `deny` wins, whatever the order of the lines. */
+bool acl_file_hides(const struct mosquitto *client, const char *topic) {
+    struct question question = {.topic = topic, .user = mosquitto_client_username(client)};
+    const struct rights *own = find_rights(question.user == NULL ? ANONYMOUS : question.user);
+    if (own != NULL && any_matches(own->denied, question)) {
+        return true;
+    }
+    if (own != NULL && any_matches(own->granted, question)) {
+        return false;
+    }
+    const struct rights *patterns = find_rights(PATTERNS);
+    question.id = mosquitto_client_id(client);
+    return patterns == NULL || has_wildcard(question.id) || has_wildcard(question.user) ||
+           any_matches(patterns->denied, question) || !any_matches(patterns->granted, question);
+}
+
+bool acl_file_depends_on_id(const struct mosquitto *client) {
+    return acl.has_id_pattern || has_wildcard(mosquitto_client_id(client));
+}

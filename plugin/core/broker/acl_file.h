@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * acl_file: tells whether the broker's access control hides a topic from a client.
+ *
+ * READ comes to us before access control, and no public function asks it. A probe (deferred_send.h) cannot ask for an
+ * offline client. So if one acl_file is all the access control that the broker has, we read that file whenever the
+ * broker does (docs/internals/broker.md, F6). The broker still checks each copy, so a mistake here cannot deliver a
+ * hidden message.
+ *
+ * There is one broker, so the module has one state. It lasts until acl_file_forget.
+ */
+#ifndef PLUGIN_ACL_FILE_H
+#define PLUGIN_ACL_FILE_H
+
+#include "plugin/core/broker/conf_files.h"
+
+#include <stdbool.h>
+
+struct mosquitto;
+
+/* A reload can only change this to ACL_UNKNOWN. It unloads no plugin, and the broker does not tell whether it has
+ * accepted a new configuration. */
+enum acl_kind {
+    /* A plugin may check access, listeners have their own files, a reload has changed the acl_file line, or a file could
+     * not be read. */
+    ACL_UNKNOWN,
+    ACL_NONE,
+    ACL_ONE_FILE,
+};
+
+enum acl_kind acl_kind(void);
+
+/* Find out which access control these lines configure. Call this at the start, and at each reload that may succeed. */
+void acl_file_configure(const struct conf_files *files, bool is_start);
+
+/* Read the file. Call this at the start and at each reload: the broker reads it again even if the reload fails. */
+void acl_file_read(void);
+
+void acl_file_forget(void);
+
+/* Whether `client` may not read `topic`. Call this only with ACL_ONE_FILE. The time grows with the number of `pattern`
+ * lines, but not with that of `topic` lines. */
+bool acl_file_hides(const struct mosquitto *client, const char *topic);
+
+/* Whether the file may treat `client` unlike others with its user name. This ignores topics that begin with $. */
+bool acl_file_depends_on_id(const struct mosquitto *client);
+
+#endif
