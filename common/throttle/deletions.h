@@ -17,7 +17,4 @@ SF_MUST_CHECK bool deletions_take(struct throttle *throttle, const struct thrott
 /* Call this when another message follows a deletion, or when the deletion is lost. */
 void deletions_forget(struct throttle *throttle, uint64_t key);
 
-/* This takes constant time. The last throttle to call it frees the cache. */
-void deletions_forget_all(struct throttle *throttle);
-
 #endif

@@ -123,6 +123,7 @@ static bool open_filter(const char *text, size_t bytes) {
 
 static void close_filter(void) {
     throttle_free(run.throttle);
+    free(run.host.deletions);
     must(run.n_copies == 0, "a message was not freed");
     must(run.budget.n_topics == 0 && run.budget.waiting_bytes == 0 && run.host.all.n_topics == 0,
          "the budget is not given back");

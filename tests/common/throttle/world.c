@@ -13,6 +13,7 @@ static struct world world;
 static void close_world(void *user) {
     (void)user;
     throttle_free(world.throttle);
+    free(world.host.deletions);
     CHECK(world.n_copies == 0, "%zu messages were not freed", world.n_copies);
     CHECK(world.budget.n_topics == 0 && world.budget.waiting_bytes == 0 &&
               world.budget.counts.waiting == 0,
