@@ -144,6 +144,7 @@ FORGERIES: dict[str, list[tuple[Forgery, str, int]]] = {
         (lose(1, 4), NO_VALUE, 4),
     ],
     'all-clear': [(repeat(1), 'repeated', 1), (repeat(1), 'twice', 1), (swap(2, 3), SWAPPED, 2)],
+    'edited': [(lose(n, subscription=i), NO_ALARM, n) for n in (3, 4) for i in range(6)],
     'remembered-value': [(repeat(1), 'repeated', 1)],
     'crash-repeat': [(without(Fault.KILL), 'repeated', 1), (repeat(1, times=3), 'repeated', 1)],
     'dead-connection-repeat': [(without(Fault.BROKEN), 'repeated', 2)],

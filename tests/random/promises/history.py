@@ -47,6 +47,7 @@ class History:
     is_busy: bool = False  # clients get other messages all the time
     is_plant: bool = False  # the devices speak Sparkplug (plant.py)
     has_access_plugin: bool = False  # it checks the ACL, so our plugin cannot tell what that hides
+    has_edits: bool = False  # the clients change their filters (edits.py)
 
     def only(self, name: str) -> 'History':
         """Without the other subscribers, but at the same times."""

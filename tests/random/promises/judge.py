@@ -15,6 +15,7 @@ from collections import Counter
 from itertools import count, groupby
 from typing import Iterator
 
+import edits
 import plant
 from callbacks import count_colliding
 from excuses import AFTER_FAULTS, CAPS_WITH_PREFIXES, EXCUSES, FIXED_USERS
@@ -31,13 +32,14 @@ from world import World
 TWIN_RULE = 0
 ROUNDS = 2  # of the ordinary run
 ORDINARY_SEEDS = set(range(1, ROUNDS + 1))
-FIXED_NAMES = list(fixed_histories(''))
+FIXED_NAMES = [*fixed_histories(''), 'edited']
+RANDOM_NAMES = [*MIXES, *plant.MIXES, edits.MIX]
 SHORT_WITH_PREFIXES = [*EXCUSES, *AFTER_FAULTS, 'queues', 'absences', 'crowd', 'recommended', 'plant-faults']
 
 
 def judge(history: History, plugin: str, promise: int | None = None) -> tuple[Record, list[Breach]]:
     """With `promise`, leave out the runs that only other promises need."""
-    world = plant.Plant if history.is_plant else World
+    world = plant.Plant if history.is_plant else edits.Editing if history.has_edits else World
     record = world(history, plugin).play()
     breaches = list(check(record))
     if promise in (None, 5) and any(offer.message.topic == SECRET for s in record.subscriptions for offer in s.offers):
@@ -80,6 +82,10 @@ def describe(record: Record, breach: Breach) -> Iterator[str]:
         return
     yield f'  message {offer.number} for {stream.subscription.name}, {stream.job.text()} with QoS {stream.subscription.qos}'
     lines = [(time, 0, text) for time, text in record.events]
+    lines += [
+        (e.time, 0, e.client + f' drops {e.dropped}' * bool(e.dropped) + f' takes {e.added}' * bool(e.added))
+        for e in stream.subscription.edits
+    ]
     for t in stream.troubles:
         lines.append((t.start, 0, t.fault.value + (f', until {t.end / 1000:.3f}' if t.start < t.end < NEVER else '')))
     lines += [
@@ -127,7 +133,7 @@ def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, int, History
     for turn in count() if arguments.messages else range(arguments.rounds):
         seed = arguments.seed + turn
         store = list(STORES)[seed % len(STORES)]
-        fixed = fixed_histories(store) if turn < len(STORES) else {}
+        fixed = fixed_histories(store) | {'edited': edits.fixed_history(store)} if turn < len(STORES) else {}
         yield from ((name, seed, history) for name, history in fixed.items() if is_wanted(name))
         for i, name in enumerate([*MIXES, *plant.MIXES]):
             upgrades = (i + seed + (seed + 1) // 2) % 2 == 0
@@ -142,6 +148,8 @@ def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, int, History
             ):
                 # The mixes of the plant take turns, unless the arguments name them.
                 yield name, seed, plant.random_history(name, seed, store, upgrades, arguments.burst)
+        if is_wanted(edits.MIX):
+            yield edits.MIX, seed, edits.random_history(seed, store)
 
 
 def count_excuses(record: Record) -> Counter[str]:
@@ -204,7 +212,7 @@ def parse_arguments() -> argparse.Namespace:
         '--without', nargs='+', default=[], metavar='TEXT', help='no filters that contain this, for older modules'
     )
     arguments = parser.parse_intermixed_args()
-    known = [*EXCUSES, *AFTER_FAULTS, *FIXED_NAMES, *MIXES, *plant.MIXES]
+    known = [*EXCUSES, *AFTER_FAULTS, *FIXED_NAMES, *RANDOM_NAMES]
     if not set(arguments.names) <= set(known):
         parser.error('the kinds of history are ' + ', '.join(known))
     arguments.is_whole = not arguments.names
@@ -232,11 +240,11 @@ def main() -> int:
         used = count_excuses(record)
         if used:
             print('# excused:', ', '.join(f'{n} {excuse}' for excuse, n in sorted(used.items())))
-        if name in MIXES or name in plant.MIXES:
+        if name in RANDOM_NAMES:
             print_for_sorting(name, seed, breaches)
             uses.append(used)
             seeds.add(seed)
-            marks += count_needed_marks(record)
+            marks += 0 if history.has_edits else count_needed_marks(record)
         index_matches += record.index_matches
         published += record.published
         delivered += record.delivered

@@ -63,6 +63,15 @@ class Copy(NamedTuple):
     prefix: str = ''  # such as ?filter/. It is not part of `topic`
 
 
+class Edit(NamedTuple):
+    """A client gets a filter, loses one, or both at once (edits.py)."""
+
+    time: int
+    client: str
+    added: Job | None
+    dropped: Job | None
+
+
 class Excuses:
     """Counts the uses of the excuses in excuses.py. Ask only about what would otherwise be a breach."""
 
@@ -94,6 +103,7 @@ class Subscription:
     resumed: list[int] = field(default_factory=list)  # when its client has connected again
     offers: list[Offer] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
+    edits: list[Edit] = field(default_factory=list)  # if there are any, `job` is only the first filter
 
     def copies_elsewhere(self, number: int) -> list[Copy]:
         """The copies of a message that have come through the session's other subscriptions."""
