@@ -739,8 +739,8 @@ def test_a_large_message_has_all_its_fields(n_items: int) -> None:
 
 
 def test_a_fault_that_null_has_ended_raises_no_timed_alarm() -> None:
-    jam, healthy = ('press', '{"error":"jam"}'), ('press', '{"error":null}')
-    open_house([healthy])
+    jam, healthy, other = (('press', payload) for payload in ('{"error":"jam"}', '{"error":null}', '{"bar":2}'))
+    open_house([other, healthy])
     user = Mouse()
     user.value('press', 'error: null')
     says('#relations label:has(:checked)', 'is null')
@@ -751,16 +751,51 @@ def test_a_fault_that_null_has_ended_raises_no_timed_alarm() -> None:
     user.type('#threshold', 'jam')
     says('#relations label:has(:checked)', 'equals')
     browser.point_at('document.querySelector("[data-choice=lasted] button")')
+    browser.find('[data-choice=lasted].pointed')
+    assert texts('#menu-hint .no') == ['']
     browser.save_picture(f'{os.environ["TEST_PICTURES"]}/menu-null-lasted.png')
     user.choose('lasted')
-    check_steps(start(), user.copy(), [([healthy, jam], 1, []), ([healthy], 700, []), ([jam], 700, [jam])])
+    broker = start()
+    check_steps(broker, user.copy(), [([healthy, jam], 1, []), ([healthy, other], 700, []), ([jam, other], 700, [jam])])
 
-
-def test_only_null_cancels_the_wait_on_a_topic_with_other_messages() -> None:
-    jam, healthy, other = (('press', payload) for payload in ('{"error":"jam"}', '{"error":null}', '{"bar":2}'))
-    open_house([other, healthy])
-    user = Mouse()
+    user.new_filter()
     user.value('press', 'error: null')
-    user.type('#threshold', 'jam')
-    user.choose('lasted')
-    check_steps(start(), user.copy(), [([jam, healthy, other], 700, []), ([jam, other], 700, [jam])])
+    user.click('[name=relation][value="!="]')
+    user.type('#threshold', 'hot')
+    browser.point_at('document.querySelector("[data-choice=condition] button")')
+    says('#menu-hint', 'Messages in which .error is null are held back too.')
+    save_picture('null-is-not')
+    user.choose('condition')
+    check_steps(broker, user.copy(), [([healthy, jam], 1, [jam])])
+
+
+def test_each_alarm_does_with_null_what_its_menu_says() -> None:
+    fault, zero, healthy = (('press', '{"code":%s}' % code) for code in (12, 0, 'null'))
+    twice = [healthy, fault, fault, healthy, healthy, fault, healthy]
+    open_house([healthy, fault, healthy])
+    broker, user = start(), Mouse()
+    # fmt: off
+    alarms = [
+        ('once', '=', '12', '', [(twice, 1, [fault, fault])]),
+        ('remind', '=', '12', '', [(twice, 4000, [fault, fault]), ([fault], 4000, [fault]), ([fault], 1, [fault])]),
+        ('ends', '>', '5', 'Null does not end this alarm.', [(twice, 1, [fault]), ([zero, fault], 1, [fault])]),
+        ('lasted', '=', '12', 'Null does not cancel the wait.', [([fault, healthy], 700, [fault])] * 2),
+        ('finished', '=', '12', 'Null does not cancel the wait. Null counts as false, so it begins a new cycle.',
+            [([fault], 200, []), ([healthy, fault], 200, [fault]), ([healthy, fault, healthy], 200, [fault])]),
+        ('once', 'null', '', 'A message without .code counts as null too.', [(twice, 1, [healthy] * 3)]),
+    ]
+    # fmt: on
+    for item, relation, value, caution, steps in alarms:
+        user.value('press', 'code: null')
+        user.click(f'[name=relation][value="{relation}"]')
+        if value:
+            user.type('#threshold', value)
+        if item == 'ends':
+            user.type('[data-choice=ends] input', '2')
+        browser.point_at(f'document.querySelector("[data-choice={item}] button")')
+        browser.find(f'[data-choice={item}].pointed')
+        assert texts('#menu-hint .no') == [caution], item
+        save_picture(f'null-{item}')
+        user.choose(item)
+        check_steps(broker, snippet('Subscription'), steps)
+        user.new_filter()

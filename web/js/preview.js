@@ -71,6 +71,37 @@ function mixingCaution({message, identifiers}, filter) {
 }
 
 /**
+ * @param {Comparison} comparison
+ * @param {string} dialect
+ */
+const isWithString = ({value, condition}, dialect) =>
+    dialect ? condition.includes(inSql(value)) : isNaN(numberIn({value})) && !/^(true|false)$/i.test(value);
+
+/**
+ * Where null does not do what the hint of an item suggests (docs/reference/options.md, "When an alarm ends").
+ * @param {Field} field as the filter compares it
+ * @param {string} filter
+ * @returns {(string | false | undefined)[]}
+ */
+function nullCautions(field, filter) {
+    const parts = partsOf(filter);
+    const comparisons = comparisonsOf(parts, field).filter(({value}) => value != 'null');
+    if (comparisons.length == 0) return [];
+    const isAlarm = optionIn(filter, /^becomes/);
+    return [
+        comparisons.some(({relation}) => relation == '!=') &&
+            (isAlarm
+                ? 'Null raises no alarm.'
+                : `Messages in which ${plainText(field.path)} is null are held back too.`),
+        isAlarm && optionIn(filter, /^by:/) && 'Null does not end this alarm.',
+        optionIn(filter, /^becomes:/) &&
+            !comparisons.every((comparison) => isWithString(comparison, parts.dialect)) &&
+            'Null does not cancel the wait.',
+        optionIn(filter, /^skip:/) && 'Null counts as false, so it begins a new cycle.',
+    ];
+}
+
+/**
  * What may surprise in a proposal.
  * @param {Menu} menu
  * @param {Item} item
@@ -84,6 +115,8 @@ function cautionFor(menu, item, {topic, filter}) {
     const ofAny = comparison?.any ? comparisonsOf(partsOf(filter), comparison.any) : [];
     const excluded = ofAny.some(({relation, condition}) => relation == '!=' && !insideAny(condition));
     const isApart = comparison?.any && conditionsOnList(partsOf(filter), comparison.any).length > 1;
+    const compared = field && comparison && comparedField(field, comparison, ofAny.length > 0);
+    const mayBeNull = compared && item.compares && comparison.relations.includes(IS_NULL);
     return [
         field &&
             passesOthers &&
@@ -93,6 +126,7 @@ function cautionFor(menu, item, {topic, filter}) {
             item.compares &&
             filter.includes(`${field.sql} IS NULL`) &&
             `A message without ${plainText(field.path)} counts as null too.`,
+        ...(mayBeNull ? nullCautions(compared, filter) : []),
         excluded && 'With "is not", no element may have this value.',
         isApart && 'Different elements of the list can meet these conditions.',
         mixingCaution(menu, filter),
