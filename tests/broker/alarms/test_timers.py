@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 import pytest
-from plugin_broker import PluginBroker
+from plugin_broker import ALLOW_ALL, PluginBroker
 from process import STORES
 
 DOORS, SENSORS = 'd/%2B?becomes:10m&.open=true', 's/%2B?silent:15m'
@@ -201,6 +201,33 @@ def test_an_alarm_from_before_a_start_does_not_hide_the_next_fault(crashes):
     site.run_until(1501)
     for name in subscriptions:
         assert {topic for _, topic, reported_at in site.alarms[name] if reported_at == 900} == {'d/1', 'd/2'}, name
+
+
+def test_a_backup_from_a_sensors_first_death_does_not_hide_its_second():
+    site = Site({'pager': SENSORS})
+    site.report('s/1', retain=True)
+    site.run_until(901)
+    site.stop()
+    backup = {name: (site.folder / name).read_bytes() for name in ('mosquitto.db', STATE_FILE)}
+    site.start()
+    site.report('s/1', retain=True)
+    site.stop()
+    for name, content in backup.items():
+        site.write(name, content)
+    site.start()
+    site.run_until(1802)
+    assert site.alarms['pager'] == [(901, 's/1', 0), (1802, 's/1', 0)]
+
+
+def test_a_retained_fault_arrives_after_a_mistake_in_the_acl_has_dropped_its_queued_alarm():
+    site = Site({'pager': 'd/%2B?becomes&.open=true'}, acl=ALLOW_ALL)
+    site.clients['pager'].leave()
+    site.publisher.publish('d/1', b'{"at":0,"open":true}', retain=True, qos=1)
+    for acl in 'pattern readwrite typo/#\n', ALLOW_ALL:
+        site.write('acl', acl)
+        site.interrupt()
+        site.run_until(site.now + 1)
+    assert {alarm[1] for alarm in site.alarms['pager']} == {'d/1'}
 
 
 def test_a_restart_makes_room_if_active_alarms_have_used_up_the_topics():
