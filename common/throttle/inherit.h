@@ -17,19 +17,16 @@
  * fields that the other does. NULL is allowed. */
 bool inherit_is_same_kind(const struct sf_filter *one, const struct sf_filter *other);
 
-/* What the host does for inherit_timers. The functions get the `user` of the new throttle's throttle_on_early. */
-struct inheritance {
-    /* Describe a deferred message, and keep it alive until the next call. NULL: leave out its timer. */
-    struct throttle_message *(*read)(void *user, void *deferred);
-    void (*report)(void *user, uint64_t key); /* the key has got a timer, or an earlier one */
-    bool
-        empties_old; /* remove the old throttle's keys meanwhile, so that the new ones fit the limits */
-};
+/* Describe a deferred message, and keep it alive until the next call. NULL: leave out its timer. */
+typedef struct throttle_message *inherit_read_fn(void *user, void *deferred);
 
-/* Give `throttle` the timers of `old`, whose filter raises the same kind of alarm. If the new filter does not wait, the
- * alarm goes to the function of throttle_on_early. Timers that do not fit are counted as beyond the limit. Returns
- * the bytes of the messages that it has offered to `read`. */
-size_t inherit_timers(struct throttle *throttle, struct throttle *old,
-                      const struct inheritance *inheritance, uint64_t now_ms);
+/* Give `throttle` the timers of `old`, whose filter raises the same kind of alarm. With `empties_old`, remove them there
+ * meanwhile, so that they fit the limits. Those that do not fit are counted as beyond the limit.
+ *
+ * `report` gets the keys whose timers may have changed. If the new filter does not wait, the alarm goes to the function
+ * of throttle_on_early, whose `user` all three functions get. Returns the bytes of the messages that `read` has got. */
+size_t inherit_timers(struct throttle *throttle, struct throttle *old, bool empties_old,
+                      inherit_read_fn *read, void (*report)(void *user, uint64_t key),
+                      uint64_t now_ms);
 
 #endif

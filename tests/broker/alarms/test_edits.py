@@ -6,7 +6,7 @@ import json
 
 import mqtt
 import pytest
-from plugin_broker import PluginBroker
+from plugin_broker import ALLOW_ALL, PluginBroker
 
 FORMS = {
     'suffix': '{topic}/%2B?{text}',
@@ -205,6 +205,48 @@ def test_a_client_at_its_limit_keeps_all_watchdogs(form):
     assert sorted(site.devices(*site.clients['t'])) == sorted(DEVICES)
 
 
+@pytest.mark.parametrize('form', ['suffix', 'worker', 'workers', 'prefix'])
+def test_alarms_in_the_queue_of_the_broker_arrive_once(form):
+    site = Subscribers(form, {'t': HOT})
+    for client in site.clients['t']:
+        client.leave()
+    site.report(*DEVICES, t=40, qos=1)
+    site.connect(window=1)
+    site.edit({'t': HOTTER})
+    devices = site.devices(*site.clients['t'])
+    site.wait(60)
+    assert sorted(devices + site.devices(*site.clients['t'])) == sorted(DEVICES)
+
+
+@pytest.mark.parametrize('form', ['suffix', 'worker', 'workers', 'prefix'])
+def test_alarms_that_a_full_queue_has_dropped_arrive(form):
+    site = Subscribers(form, {'t': HOT}, lines='max_queued_messages 5')
+    site.wait(1)
+    for client in site.clients['t']:
+        client.leave()
+    site.report(*DEVICES, t=40, qos=1)
+    site.connect(window=1)
+    site.edit({'t': HOTTER})
+    devices = site.devices(*site.clients['t'])
+    site.wait(60)
+    assert set(devices + site.devices(*site.clients['t'])) == set(DEVICES)
+
+
+@pytest.mark.parametrize('form', ['suffix', 'worker', 'prefix'])
+def test_a_denied_alarm_is_still_tried_again(form):
+    site = Subscribers(form, {'t': WATCH}, acl=ALLOW_ALL)
+    site.report('t/0', t=1)
+    site.write('acl', 'pattern write #\n')
+    site.reload_files()
+    site.wait(21)
+    site.edit({'t': 'silent:20s&.t>0'})
+    assert site.devices(*site.clients['t']) == []
+    site.write('acl', ALLOW_ALL)
+    site.reload_files()
+    site.wait(20)
+    assert site.devices(*site.clients['t']) == ['t/0']
+
+
 @pytest.mark.parametrize('form', ['suffix', 'prefix'])
 def test_a_retained_message_neither_delays_nor_doubles_an_alarm(form):
     site = Subscribers(form, {'t': WAIT, 'quiet': WATCH}, lines='plugin_opt_retained filter')
@@ -235,7 +277,7 @@ def test_watchdogs_that_begin_again_fire_in_the_order_of_their_messages():
     assert site.devices(*site.clients['t']) == DEVICES
 
 
-@pytest.mark.parametrize('n_edits, n_alarms', [(2, 1000), (40, 0)])
+@pytest.mark.parametrize('n_edits, n_alarms', [(2, 1000), (100, 0)])
 @pytest.mark.parametrize('form', ['suffix', 'worker'])
 def test_a_packet_full_of_edits_does_not_read_all_messages_for_each(form, n_edits, n_alarms):
     """It loses their timers instead, so that it cannot pause the broker."""
@@ -352,9 +394,9 @@ def test_a_crash_repeats_the_active_alarms_of_a_group(text):
     site.report(DEVICES[0], t=0)
     site.wait(2)
     site.restart(crashes=True)
+    site.report(DEVICES[1], t=0)
     worker = site.add_client('worker')
-    site.wait(0.5)
-    assert sorted(site.devices(worker)) == DEVICES[1:5]
+    assert sorted(site.devices(worker)) == DEVICES[2:5]
     site.restart()
     worker = site.add_client('worker')
     site.wait(0.4)
