@@ -1,23 +1,27 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What it costs if a map replaces its filter again and again. budget.py limits the instructions.
+"""What it costs to change a filter, as a map does again and again. budget.py limits the instructions.
 
 counted    instructions of the whole broker for one change, without and with 1,000 retained positions
 disk       bytes that the broker writes for ten changes a second
+watchdogs  CPU time of an edit that keeps many watchdogs, against one that discards them. It fails beyond a limit
 """
 
 import argparse
 import os
 import re
+import signal
+import sys
 import time
 from contextlib import ExitStack
 from pathlib import Path
 
-from lib.rig import CountedMosquitto, Mosquitto, StoppedClocks, message, prepare, prepare_counting
+from lib.rig import CountedMosquitto, Mosquitto, StoppedClocks, message, prepare, prepare_counting, reading
 
 SETTINGS = ['persistence true', 'plugin_opt_retained filter']
 CHANGES_PER_S = 10
 DAY_S = 86400
+WATCHDOG = 'silent:1h'
 
 
 def area(step: int) -> str:
@@ -76,8 +80,41 @@ def disk(arguments: argparse.Namespace) -> None:
     print(f'the disk gets {per_s / 1e3:.1f} kB a second, or {per_s * DAY_S / 1e9:.2f} GB a day')
 
 
+def edit_ms(arguments: argparse.Namespace, new: str, is_default: bool) -> float:
+    """One client has 100,000 watchdogs and subscribes again, or 100 clients have 3,000 each and the operator reloads."""
+
+    def config(text: str) -> object:
+        return {'subscriptions': [{'name': 'watch', 'topic': 'd/+', 'filter': text}]}
+
+    n_clients, n_devices = (100, 3000) if is_default else (1, 100000)
+    with ExitStack() as stack:
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config=config(WATCHDOG), settings=SETTINGS)
+        topic = 'd/+' if is_default else f'd/%2B?{WATCHDOG}'
+        clients = [broker.connect(f'c{i}', [topic], persistent=True) for i in range(n_clients)]
+        broker.publish([message(f'd/{i}', reading(i, t=20)) for i in range(10 if arguments.smoke else n_devices)])
+        start = broker.cpu_us()
+        if is_default:
+            broker.reload(config(new))
+        else:
+            clients[0].subscribe([f'd/%2B?{new}'])
+        used_ms = (broker.cpu_us() - start) / 1000
+        broker.stop(signal.SIGKILL)  # an orderly stop would save all watchdogs
+    return used_ms
+
+
+def watchdogs(arguments: argparse.Namespace) -> None:
+    for name, is_default, limit in ('topic?filter', False, 2), ('default filter', True, 3):
+        kept, discarded = (
+            min(edit_ms(arguments, new, is_default) for _ in range(1 if arguments.smoke else 3))
+            for new in (f'{WATCHDOG}&.t>0', 'becomes&.t>30')
+        )
+        print(f'{name:16} keeps in {kept:.0f} ms, discards in {discarded:.0f} ms: {kept / discarded:.2f} times')
+        if kept > limit * discarded and not arguments.smoke:
+            sys.exit(f'the limit is {limit} times')
+
+
 def main() -> None:
-    parts = {part.__name__: part for part in (counted, disk)}
+    parts = {part.__name__: part for part in (counted, disk, watchdogs)}
     arguments = prepare(__doc__, list(parts))
     for name in arguments.names:
         parts[name](arguments)
