@@ -50,7 +50,7 @@ def test_wrong_settings_stop_it_and_only_good_lines_are_subscribed():
     mistakes = [
         ({'subscribe': 'a/%2B?silent:1m\n\na/%2b?becomes&.t>5'}, 'a/%2b?becomes&.t>5 would replace a/%2B?silent:1m'),
         ({'subscribe': 'a/%23?silent:1m\na/#'}, 'a/# would replace a/%23?silent:1m'),
-        ({'subscribe': '$share/g/a?silent:1m'}, 'can lose the alarms of shared subscriptions'),
+        ({'subscribe': '$share/g/a?silent:1m'}, 'other members of a shared subscription'),
         ({'subscribe': 'a/#?silent:1m'}, 'Write %23 for #'),
         ({'subscribe': 'b?silent:1m\na/+?silent:1m'}, 'a/+?silent:1m is invalid'),
         ({'unsubscribe': 'a?.colour=#'}, 'Write %23 for #'),
