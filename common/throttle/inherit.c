@@ -86,7 +86,8 @@ size_t inherit_timers(struct throttle *throttle, struct throttle *old, bool empt
         timer.due_ms = old->records.is_silent && !has_seen_all
                            ? now_ms + new_ms
                            : moved_end_ms(timer.due_ms, old_ms, new_ms, now_ms);
-        timer.is_unconfirmed |= !has_seen_all || original->may_have_ended;
+        timer.is_unconfirmed |= !has_seen_all || original->may_have_ended ||
+                                (old->delivery->has_becomes && becomes_is_in_doubt(old, original));
         struct alarm_memory memory;
         const bool keeps_memory = judges_alike && old->delivery->keeps_results &&
                                   alarm_memory_of_wait(old, old_key, &memory);

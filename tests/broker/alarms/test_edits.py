@@ -95,6 +95,7 @@ HISTORIES = [
     (WAIT, 'becomes:20s&per:.id&.t>35', {0: WARM}, [20]),
     (WAIT, 'becomes:20s&skip:first&.t>35', {0: WARM}, [20]),
     (WAIT, 'becomes:20s&.t>35', {0: WARM, 15: COLD}, []),
+    ('becomes:20s&.e[*]=7', 'becomes:20s&.e[*]>5', {0: {'e': [7], 't': 0}, 15: {'t': 0}}, []),
     ('becomes:1h&.t>30', 'becomes:20s&.t>35', {0: WARM}, [30]),
     ('becomes:1h&.t>30', HOT, {0: WARM, 15: WARM}, [10]),
     ('becomes:20s&partial&.t>30&.on=1', 'becomes:30s&partial&.t>30&.on=1', {0: {'on': 1}, 5: WARM}, [35]),
@@ -130,6 +131,10 @@ HISTORIES = [
     (HOT, HOTTER, {0: WARM, 15: WARM, 20: WARM, 25: COLD, 30: WARM}, [0, 15, 30]),
     ('becomes&.e!=none', 'becomes&.e=fire', {0: {'e': 'dust'}, 5: {'e': 'fire'}, 15: {'e': 'fire'}}, [0, 15]),
     ('becomes&by:10&.t>30', 'becomes&by:2&.t>30', {0: WARM, 5: {'t': 22}, 15: WARM}, [0, 15]),
+    # Nor does a wait that has outlasted a null
+    (WAIT, 'becomes:20s&get:.t&.t>30', {0: WARM, 5: {'t': None}, 40: WARM}, [20, 60]),
+    (WAIT, 'becomes:25s&.t>30', {0: WARM, 5: {'t': None}, 40: WARM}, [25, 65]),
+    (WAIT, HOT, {0: WARM, 5: {'t': None}, 40: WARM}, [10, 40]),
     # Nor does a wait that the new filter would have ended
     ('becomes:20s&.e=1', 'becomes:20s&sql:.e IS NOT NULL AND .e = 1', {0: {'e': 1}, 5: {}, 40: {'e': 1}}, [20, 60]),
     ('becomes:20s&.e=1', 'becomes&sql:.e IS NOT NULL AND .e = 1', {0: {'e': 1}, 5: {}, 40: {'e': 1}}, [10, 40]),

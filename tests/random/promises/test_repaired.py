@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+import interruptions
 import jobs
 import judge
 import plant
@@ -19,6 +20,12 @@ needs_sparkplug = pytest.mark.skipif(
 
 def breaches_of(history):
     return [(each.what, each.offer) for each in judge.judge(history, os.environ['TEST_PLUGIN'])[1]]
+
+
+@pytest.mark.parametrize('seed', [699720479, 699720513, 478903739])
+def test_null_cancels_the_wait_for_a_repeat_after_a_restart(seed):
+    """Otherwise the repeat stays active, and hides the next alarm."""
+    assert [lines for _, lines in interruptions.judge(os.environ['TEST_PLUGIN'], seed) if lines] == []
 
 
 def test_a_first_prefix_meets_a_retained_message_in_the_queue():
