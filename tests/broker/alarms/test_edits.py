@@ -7,6 +7,7 @@ import json
 import mqtt
 import pytest
 from plugin_broker import ALLOW_ALL, PluginBroker
+from process import ACCESS_PLUGIN
 
 FORMS = {
     'suffix': '{topic}/%2B?{text}',
@@ -381,12 +382,47 @@ def test_a_stopped_new_worker_takes_no_alarms():
     assert len(site.devices(site.add_client('old'))) >= len(DEVICES) - 2
 
 
-def test_a_tenant_takes_no_alarm_that_it_may_not_read():
-    site = Site(acl='user ann\ntopic write t/#\nuser bob\ntopic read t/0\nuser eve\ntopic read t/#\n')
+TENANTS = 'user ann\ntopic write t/#\nuser bob\ntopic read t/0\ntopic read t/29\nuser eve\ntopic read t/#\n'
+
+
+def test_a_worker_with_its_own_login_takes_only_the_alarms_that_it_may_read():
+    site = Site(acl=TENANTS)
     stopped_workers(site, users=('bob', 'eve'))
-    mine = site.devices(site.add_client('new', group(HOTTER), user='bob', window=1))
-    assert set(mine) <= {'t/0'}
-    assert len(site.devices(site.add_client('old', user='eve'))) >= len(DEVICES) - 2
+    new = site.add_client(
+        'new', user='bob', packets_after=mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([group(HOTTER)], 1))
+    )
+    assert site.devices(new) == ['t/0', 't/29']
+    assert site.devices(site.add_client('old', user='eve')) == DEVICES[1:29]
+
+
+def test_beside_an_access_plugin_another_login_takes_no_alarms():
+    site = Site(ACCESS_PLUGIN, acl=ALLOW_ALL)
+    stopped_workers(site, users=('bob', 'eve'))
+    first = site.devices(site.add_client('new', group(HOTTER), user='bob', window=1))
+    assert first + site.devices(site.add_client('old', user='eve')) == DEVICES and len(first) <= 2
+
+
+def test_the_last_worker_brings_the_watchdogs_that_only_its_login_may_read():
+    site = Site(acl=TENANTS)
+    bob, eve = (site.add_client(user, group(WATCH), user=user) for user in ('bob', 'eve'))
+    site.report('t/1', t=1)
+    bob.subscribe(group('silent:20s&.t>0'), 1)
+    site.report('t/2', t=1)
+    bob.leave()
+    eve.subscribe(group('silent:20s&.t>0'), 1)
+    site.wait(21)
+    assert site.devices(eve) == ['t/1', 't/2']
+
+
+def test_a_topic_that_has_become_hidden_joins_no_watchdog():
+    site = Site(acl=ALLOW_ALL)
+    client = site.add_client('c', f't/%23?{WATCH}')
+    site.report('t/0/open', 't/0/secret', t=1)
+    site.write('acl', f'{ALLOW_ALL}pattern deny t/0/secret\n')
+    site.reload_files()
+    client.subscribe(f't/%23?{WATCH}&per:$topic[1]', 1)
+    site.wait(21)
+    assert [message.topic for message in site.take(client)] == ['t/0/open']
 
 
 @pytest.mark.parametrize('text', [HOT, WATCH])
