@@ -39,9 +39,7 @@ GROWING: dict[str, Callable[[int], Load]] = {
     'two for each name': lambda n: Load(
         one_login([f'$share/w{i // 2}/orders?amount>{i % 2}' for i in range(n)]), [5000], n // 2
     ),
-    'two for each login': lambda n: Load(
-        [(f'u{i // 2}', f'$share/w/%2B?amount>{i}') for i in range(n)], [5000], n // 2
-    ),
+    'a login each': lambda n: Load([(f'u{i}', f'$share/w/%2B?amount>{i}') for i in range(n)], [5000], 1),
 }
 
 
