@@ -48,7 +48,8 @@ class Reading:
         for self.place, offer in enumerate(stream.offers):
             while starts and starts[0].start <= offer.time:
                 self.restart(starts.pop(0).start)
-            self.read(offer)
+            if not self.is_ignored(offer):
+                self.read(offer)
 
     def forget(self) -> None:
         self.results: dict[int, bool] = {}  # partial
@@ -61,6 +62,16 @@ class Reading:
     def ask(self, text: str, place: int | None = None) -> bool:
         self.questions.append((self.place if place is None else place, text))
         return self.questions[-1] in self.affirmed
+
+    def is_ignored(self, offer: Offer) -> bool:
+        """A hidden message counts only for a topic that the options know. They surely know an alarm that it ends."""
+        if not offer.is_known_hidden:
+            return False
+        stands = self.job.kind == 'becomes' and self.knows_episode and self.episodes[-1].end == NEVER
+        if stands and not self.job.truth(offer.message):
+            return False
+        denial = self.stream.during(offer.time, offer.time, Fault.DENIED)
+        return bool(denial) and self.ask('is the hidden topic unknown?', denial[-1].start + len(self.episodes))
 
     def may_have_forgotten(self, now: int) -> bool:
         first = self.episodes[-1].offers[0]

@@ -34,6 +34,11 @@ class Subscriber:
     def clients(self) -> list[str]:
         return [self.name + 'a', self.name + 'b'] if self.role == 'group' else [self.name]
 
+    def kept_apart(self) -> 'Subscriber':
+        """Its per:$topic[n] joins no topics."""
+        keys = {jobs.device: jobs.topic_and_device, jobs.gateways: jobs.PLAIN.key}
+        return replace(self, jobs=tuple(replace(job, key=keys.get(job.key, job.key)) for job in self.jobs))
+
 
 @dataclass(frozen=True)
 class History:
@@ -57,6 +62,10 @@ class History:
             subscribers=[s for s in self.subscribers if s.name == name],
             steps=[('wait', 0) if step[-1] in others else step for step in self.steps],
         )
+
+    def beside_access_plugin(self) -> 'History':
+        subscribers = [s.kept_apart() if self.per_topic else s for s in self.subscribers]
+        return replace(self, subscribers=subscribers, has_access_plugin=True)
 
     def prefixed(self) -> 'History':
         """All filters are written as ?filter/topic."""
@@ -214,12 +223,6 @@ def random_steps(random: Random, weights: dict[str, int], clients: list[str], de
             yield name,
 
 
-def kept_apart(subscriber: Subscriber) -> Subscriber:
-    """Its per:$topic[n] joins no topics."""
-    keys = {jobs.device: jobs.topic_and_device, jobs.gateways: jobs.PLAIN.key}
-    return replace(subscriber, jobs=tuple(replace(job, key=keys.get(job.key, job.key)) for job in subscriber.jobs))
-
-
 def random_history(
     mix: str, seed: int, store: str, upgrades: bool, left_out: list[str], largest_burst: int, collides: bool = False
 ) -> History:
@@ -247,7 +250,7 @@ def random_history(
             replace(s, qos=recommended.QOS, window=20, role='client', as_published=False) for s in subscribers
         ]
     if has_secrets:  # with the default settings
-        subscribers = [kept_apart(s) if has_access_plugin or s.role == 'group' else s for s in subscribers]
+        subscribers = [s.kept_apart() if has_access_plugin or s.role == 'group' else s for s in subscribers]
     steps = list(
         random_steps(
             random, weights, [name for s in subscribers for name in s.clients()], Devices(random, largest_burst)
@@ -310,7 +313,8 @@ def fixed_histories(store: str) -> dict[str, History]:
     def denied_while_away(job: Job, qos: int) -> History:
         """The alarm waits in the plugin until the client has the right, and returns."""
         first, second = (report(v, topic=REVOCABLE, qos=qos) for v in (40, 41))
-        return one([job], ('deny',), leave, first, wait, ('allow',), wait, second, wait, ('restart',))
+        steps = ('deny',), leave, first, wait, ('allow',), wait, second, wait, ('restart',)
+        return one([job], *steps).beside_access_plugin()
 
     def beside_hot(job: Job, *steps: Step) -> History:
         """The queue has the message of each alarm, but for another subscription."""

@@ -46,6 +46,7 @@ class Offer(NamedTuple):
     message: Message
     is_replay: bool = False  # a retained message that was offered before
     is_for_subscribe: bool = False  # a retained message, offered before or not
+    is_known_hidden: bool = False  # the plugin has read in the acl_file that it is denied
 
 
 class Copy(NamedTuple):

@@ -5,6 +5,7 @@ from collections import Counter
 from typing import Hashable, NamedTuple
 
 from history import SECRET
+from jobs import device, gateways
 from record import MODEL, REPEAT, Copy, Fault, Offer, Subscription, Trouble
 
 SLACK = 2000  # a timer may be this late, because the clocks move in strides
@@ -170,7 +171,10 @@ def streams(subscription: Subscription) -> dict[Hashable, Stream]:
         last_topics[found[key]] = m.topic
         return [found[key]]
 
+    joins = subscription.job.key in (device, gateways)
     for offer in subscription.offers:
+        if joins and offer.is_known_hidden:
+            continue
         if subscription.job.covers(offer.message.topic) and offer.message.topic != SECRET:
             for stream in concerned(offer):
                 stream.offers.append(offer)
