@@ -23,6 +23,9 @@ int file_open_folder(const char *path) __attribute__((warn_unused_result));
  * memory. */
 char *file_real_path(const char *path) __attribute__((warn_unused_result));
 
+/* Whether the file at `path` exists, and `other` is missing or was written earlier. */
+bool file_is_newer(const char *path, const char *other);
+
 /* <path>.new. New, for free(); NULL: out of memory. */
 char *file_new_path(const char *path) __attribute__((warn_unused_result));
 

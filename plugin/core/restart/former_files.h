@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * former_files: notices that the restored sessions have their filters in another file than the state file.
+ *
+ * A start drops each saved filter whose session the broker lacks. So one start without the database, as with
+ * `persistence false`, would erase them all, and the sessions would later return unfiltered. Such a start therefore
+ * renames the state file to <path>.old, the *kept file*, and begins a new one.
+ *
+ * Clients also subscribe during that run. If the next start has no sessions either, their filters must not replace the
+ * kept file. So the new state file mentions a hidden client, until a new database has filters of its own.
+ *
+ * A start with sessions looks at two files: the kept one, and the one that the mark names (database_mark.h). The start
+ * is refused if such a file has the filter of a restored subscription, and the state file has none. But the operator
+ * may have deleted the database on purpose, and a client may since have subscribed without a filter. The kept file
+ * therefore counts only if the mark was saved before it was kept. persist-sqlite has no mark, so there we only log.
+ */
+#ifndef PLUGIN_FORMER_FILES_H
+#define PLUGIN_FORMER_FILES_H
+
+#include "plugin/core/restart/restore.h"
+
+/* Call this when the restored subscriptions are listed, and before restore_filters. false: the broker must not start, and
+ * `error` names the file to move. */
+bool former_files_check(struct restore *restore, char error[STATE_FILE_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Call state_file_start. Before that, keep the state file if this start has dropped all its filters, and log that. */
+void former_files_start_anew(const struct restore *restore, struct state_source *source);
+
+#endif
