@@ -3,22 +3,27 @@
 """The broker's CPU time for one message of 2 MB, and its peak memory.
 
 The loads `crowd-…` have 1,000 subscribers. The others have the worst filters that one client may have, and also run at
-ten times the size. No condition matches, so all is read. The exit status is 1 if a figure is beyond its
-limit. `small` counts the instructions for short messages, to compare two builds; it needs valgrind.
+ten times the size. No condition matches, so all is read. Limits are multiples of the baseline: the time for one
+comparison on a million numbers, in another broker, before and after each load. The exit status is 1 if a figure is
+beyond its limit.
+
+`alternating` compares clients with get: whose copies alternate with the same clients when they get theirs in a row.
+`small` counts the instructions for short messages, to compare two builds; it needs valgrind.
 """
 
 import argparse
 import re
+import statistics
 import sys
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
-from lib.rig import CountedMosquitto, Mosquitto, compact, prepare, prepare_counting, publication
+from lib.rig import Client, CountedMosquitto, Mosquitto, compact, prepare, prepare_counting, publication
 
 SIZE = 1_999_000
-CROWD_S, WORST_S, GET_S, GROWTH = 0.25, 1.5, 2, 11
+CROWD, WORST, GROWTH, ALTERNATING = 10, 45, 15, 5
 Payload = Callable[[int], bytes]  # of about this size
 
 
@@ -26,7 +31,7 @@ Payload = Callable[[int], bytes]  # of about this size
 class Load:
     payload: Payload
     filters: list[str]  # of one client, or one for each client of a crowd
-    limit_s: float | None = WORST_S
+    limit: float | None = WORST
     read_rule: str = ''
     has_get: bool = False  # the client also has a get: on the topic, so the filters run again for its copy
 
@@ -51,10 +56,10 @@ def nested(pattern: str, n: int) -> list[str]:
 DIGITS, WORDS, NESTED = array(b'7'), array(b'""'), string('a', depth=30)
 READINGS = array(b'{"id":12345,"kind":"temp","value":20.5,"unit":"C"}', b'{"site":1,"a":[')
 LOADS = {
-    'crowd-field': Load(READINGS, each('.site={}', 1000), CROWD_S),
-    'crowd-objects': Load(READINGS, each('.a[*].value>{}', 1000), CROWD_S),
-    'crowd-rule': Load(READINGS, [''] * 1000, CROWD_S, read_rule='.a[*].kind = $clientid'),
-    'crowd-numbers': Load(DIGITS, each('.a[*]>{}', 1000), limit_s=None),
+    'crowd-field': Load(READINGS, each('.site={}', 1000), CROWD),
+    'crowd-objects': Load(READINGS, each('.a[*].value>{}', 1000), CROWD),
+    'crowd-rule': Load(READINGS, [''] * 1000, CROWD, read_rule='.a[*].kind = $clientid'),
+    'crowd-numbers': Load(DIGITS, each('.a[*]>{}', 1000), limit=None),
     'compare': Load(DIGITS, each('.a[*]>{}')),
     'words': Load(WORDS, each('.a[*]>{}')),
     'alarms': Load(WORDS, each('becomes&.a[*]>{}')),
@@ -72,7 +77,7 @@ LOADS = {
     'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
     'letters': Load(NESTED, nested("sql:LOWER({}) = 'x'", 30) + nested("sql:UPPER({}) CONTAINS 'x'", 16)),
     'zeros': Load(string('0', tail='1' * 30), each(('.a<' + '2' * 27 + '{}&') * 100 + '.x=1', 90)),
-    'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), GET_S, has_get=True),
+    'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), has_get=True),
     'digests': Load(DIGITS, each('silent:1h&changed&except:.x{}')),
 }
 
@@ -99,19 +104,52 @@ def measure(arguments: argparse.Namespace, name: str, size: int) -> tuple[float,
     return seconds, int(re.findall(r'VmHWM:\s*(\d+)', status)[0]) >> 10
 
 
-def report(arguments: argparse.Namespace, name: str) -> bool:
-    """Returns whether the load is within its limits."""
-    limit_s = LOADS[name].limit_s
-    size = 100_000 if arguments.smoke else SIZE
+def measure_against(baseline: Mosquitto, arguments: argparse.Namespace, name: str, size: int) -> tuple[float, str]:
+    """The ratio to the baseline, and all figures as text."""
+    message = publication('t', DIGITS(min(size, SIZE)))
+    baseline_us = [baseline.publish([message]) for _ in range(3)]
     seconds, peak_mb = measure(arguments, name, size)
-    line = f'{name:18}{seconds:6.2f} s {peak_mb:4} MB'
-    is_within = limit_s is None or seconds <= limit_s
+    baseline_us += [baseline.publish([message]) for _ in range(3)]
+    ratio = 1e6 * seconds / statistics.median(baseline_us)
+    return ratio, f'{seconds:6.2f} s {ratio:5.1f} baselines {peak_mb:4} MB'
+
+
+def report(baseline: Mosquitto, arguments: argparse.Namespace, name: str) -> bool:
+    """Returns whether the load is within its limits."""
+    limit = LOADS[name].limit
+    size = 100_000 if arguments.smoke else SIZE
+    ratio, line = measure_against(baseline, arguments, name, size)
+    is_within = limit is None or ratio <= limit
     if not name.startswith('crowd') and not arguments.smoke:
-        larger_s, peak_mb = measure(arguments, name, 10 * size)
-        line += f'    at ten times the size:{larger_s:6.2f} s {peak_mb:4} MB, {larger_s / seconds:4.1f} times'
-        is_within = is_within and larger_s <= GROWTH * seconds
-    print(line, '' if is_within or arguments.smoke else '  beyond its limit', flush=True)
+        larger, figures = measure_against(baseline, arguments, name, 10 * size)
+        line += f'    at ten times the size:{figures}, {larger / ratio:4.1f} times'
+        is_within = is_within and larger <= GROWTH * ratio
+    print(f'{name:18}{line}', '' if is_within or arguments.smoke else '  beyond its limit', flush=True)
     return is_within or arguments.smoke
+
+
+def measure_copies(arguments: argparse.Namespace, alternates: bool) -> float:
+    """Seconds for a message of which four clients get 900 copies each. Their other subscriptions have long searches."""
+    searches = ' OR '.join(f'ANY(.a[*] * {factor} > 900)' for factor in range(2, 18))
+    heavy = [f'$share/heavy{i}/t?sql:{searches} OR .n = {i}' for i in range(4)]
+    with ExitStack() as stack:
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [heavy] * 4)
+        clients = [client for client in broker.subscribers if isinstance(client, Client)]
+        copies = [(k, i) for k in range(len(clients)) for i in range(900)]
+        for k, i in sorted(copies, key=lambda copy: copy[1]) if alternates else copies:
+            clients[k].subscribe([f'$share/c{k}-{i}/t?get:.id'])
+        seconds = broker.publish([publication('t', array(b'1', b'{"id":7,"a":[')(200_000))]) / 1e6
+        broker.expect(len(copies))
+    return seconds
+
+
+def report_alternating(arguments: argparse.Namespace) -> bool:
+    """If each copy ran the searches again, the ratio would be in the hundreds."""
+    seconds, in_a_row_s = (measure_copies(arguments, alternates) for alternates in (True, False))
+    is_within = seconds <= ALTERNATING * in_a_row_s or arguments.smoke
+    line = f'alternating       {seconds:6.2f} s {seconds / in_a_row_s:5.1f} times the copies in a row'
+    print(line, '' if is_within else '  beyond its limit', flush=True)
+    return is_within
 
 
 def count_small(arguments: argparse.Namespace) -> None:
@@ -127,10 +165,13 @@ def count_small(arguments: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    arguments = prepare(__doc__, ['small', *LOADS])
+    arguments = prepare(__doc__, ['small', 'alternating', *LOADS])
     if 'small' in arguments.names:
         count_small(arguments)
-    results = [report(arguments, name) for name in arguments.names if name != 'small']
+    results = [report_alternating(arguments)] if 'alternating' in arguments.names else []
+    with ExitStack() as stack:
+        baseline = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [['t?.a[*]>100']])
+        results += [report(baseline, arguments, name) for name in arguments.names if name in LOADS]
     sys.exit(not all(results))
 
 

@@ -172,3 +172,17 @@ def metrics(r: Random, n: int = 100, is_double: bool = False, is_birth: bool = F
         value = struct.pack('<Bd', 13 << 3 | 1, r.uniform(0, 100)) if is_double else field(12, real(r))
         payload += field(2, definition + field(2, alias) + field(3, NOW_MS) + value)
     return payload + field(3, 0 if is_birth else 1)
+
+
+def room_state(number: int) -> dict[str, object]:
+    """About 190 bytes of JSON, as from Zigbee2MQTT."""
+    return {
+        'battery': number * 7 % 100,
+        'humidity': 40 + number % 30,
+        'linkquality': 80,
+        'pressure': 1002.5,
+        'temperature': 20 + number % 50 / 10,
+        'last_seen': '2026-01-05T17:08:01+01:00',
+        'update': {'state': 'idle', 'installed_version': 587765297},
+        'room': f'r{number % 100}',
+    }

@@ -96,19 +96,6 @@ def test_equal_messages_for_a_replaced_filter():
         assert payloads(client) == ([SHUT, SHUT] if door == 'shut' else [b'5'])
 
 
-def test_clients_whose_copies_alternate_do_not_stall_the_broker():
-    """If each of the 3,600 copies ran the searches again, this message would take minutes."""
-    broker = PluginBroker()
-    searches = ' OR '.join(f'ANY(.l[*] * {factor} > 900)' for factor in range(2, 18))
-    heavy = [f'$share/heavy{i}/t?sql:{searches} OR .n = {i}' for i in range(4)]
-    clients = [broker.add_client(f'c{i}', *heavy, qos=0) for i in range(4)]
-    for i in range(900):
-        for client in clients:
-            client.subscribe(f'$share/{client.name}-{i}/t?get:.id', 0)
-    broker.publisher.publish('t', b'{"id":7,"l":[%s1]}' % (b'1,' * 100000))
-    assert [payloads(client) for client in clients] == [[b'7'] * 900] * 4
-
-
 @pytest.mark.parametrize('other, n_cut', [('.l[*]=2', 4), ('.l[*]=2&$qos=1', 0)])
 def test_conditions_run_again_only_within_the_limit_for_retained_messages(other, n_cut):
     """The second condition runs for each QoS and retain flag. What exceeds the limit stays whole."""
