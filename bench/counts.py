@@ -28,15 +28,9 @@ def count_watchdogs(stack: ExitStack, arguments: argparse.Namespace) -> float:
 
 def count_batch(stack: ExitStack, arguments: argparse.Namespace) -> float:
     def batch(wanted: int) -> bytes:
-        names = [f'dev-{i if i == wanted else 500 + i:05}' for i in range(500)]
-        fields: dict[str, object] = {
-            'temperature': 21.5,
-            'humidity': 40,
-            'battery': 90,
-            'state': 'online',
-            'ts': 1767000000,
-        }
-        return message('batch', {'gateway': 'g1', 'devices': [{'id': name, **fields} for name in names]})
+        fields = {'temperature': 21.5, 'humidity': 40, 'battery': 90, 'state': 'online', 'ts': 1767000000}
+        devices = [dict(id=f'dev-{i if i == wanted else 500 + i:05}', **fields) for i in range(500)]
+        return message('batch', {'gateway': 'g1', 'devices': devices})
 
     subscriptions = [[f'batch?.devices[*].id=dev-{i * 5 // 2:05}'] for i in range(200)]
     broker = CountedMosquitto(stack, [arguments.mosquitto], arguments.plugin, subscriptions)
