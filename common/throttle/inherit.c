@@ -2,7 +2,7 @@
 #include "common/throttle/inherit.h"
 
 #include "common/throttle/alarm_memory.h"
-#include "common/throttle/state.h"
+#include "common/throttle/becomes.h"
 
 #include <string.h>
 
