@@ -122,6 +122,8 @@ static void end(void *user) {
     for (size_t i = 0; i < N_SUBSCRIBERS; i++) {
         unsubscribe(&world.subscribers[i]);
     }
+    free(world.hosts[SLOW].deletions);
+    free(world.hosts[FAST].deletions);
     CHECK(world.n_copies == 0 && world.hosts[FAST].all.waiting_bytes == 0, "messages are left");
     sf_message_free(world.content);
     sf_schema_free(world.schema);
