@@ -21,6 +21,7 @@ GRANTED = 'granted'
 MARK = (b'alarm_ended', b'true')
 AS_WITHOUT_RESTART = 'after a restart, as the last release without it'  # situations
 RETAINED_AGAIN = 'the payload of the alarm came again, retained'
+REPEATED_DELETION = 'an empty retained message follows another'
 NO_READING = 'the sensor became unavailable'
 AGAIN_AFTER_RESTART = 'after a restart, on a topic that has had a message'
 CONFIGURATION = '''{above}
@@ -278,6 +279,9 @@ class History(NamedTuple):
                 return AS_WITHOUT_RESTART
             if loses_nothing and {event.topic for event in after - before} <= {event.topic for event in undisturbed}:
                 return AGAIN_AFTER_RESTART
+        on_topic = [step for step in steps if step[:2] == ('publish', *steps[-1][1:2])]
+        if steps[-1][0] == 'publish' and [step[2] for step in on_topic[-2:]] == [b'', b'']:
+            return REPEATED_DELETION
         return self.name or str(steps[-1][0])
 
     def what_followed(self, alarm: Event, last: int) -> str:

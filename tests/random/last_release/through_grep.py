@@ -159,7 +159,7 @@ COMPARISONS = [
     *((c.text, c.field, c.kind) for c in compare.CLAUSES),
     *(('sql:' + c.text, c.field, c.kind) for c in compare.SQL),
 ]
-BEFORE_A_COMPARISON = ['', 'becomes&', 'becomes:10s&', 'silent:10s&', 'becomes:10s&per:.id,$topic[0]&']
+BEFORE_A_COMPARISON = ['', 'becomes&', 'becomes:10s&', 'silent:10s&', 'becomes:10s&per:.id,$topic[0]&', 'changed:{}&']
 
 
 class Filter(NamedTuple):
@@ -265,7 +265,7 @@ def odd_values(old: Build, new: Build, random: Random) -> Iterator[Difference]:
     """Each comparison with the odd values of its field; then random filters with all odd values."""
     for field in ODD:
         filters = [
-            Filter(options + text, {(field, kind)})
+            Filter(options.format(field) + text, {(field, kind)})
             for options in BEFORE_A_COMPARISON
             for text, read, kind in COMPARISONS
             if read == field
