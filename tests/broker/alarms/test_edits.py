@@ -483,6 +483,18 @@ def test_an_older_prefix_or_another_topic_filter_takes_nothing(other):
     assert len(site.take(client)) == other.endswith('+')
 
 
+@pytest.mark.parametrize('escalation', ['becomes:1h&.t>30', 'becomes:1s&.t>50'])
+def test_a_warning_that_the_new_prefix_has_seen_does_not_arrive_as_its_alarm(escalation):
+    site = Site()
+    warning = prefix('becomes:1s&.t>30')
+    site.add_client('c', warning, prefix(escalation)).leave()
+    site.report(*DEVICES, t=40)
+    site.wait(2)
+    client = site.add_client('c', window=1)
+    client.unsubscribe(warning)
+    assert [message.topic for message in site.take(client) if escalation in message.topic] == []
+
+
 def test_each_part_of_a_split_prefix_takes_its_own_alarms():
     site = Site()
     both, leak, battery = (prefix(f'becomes&{text}') for text in ('sql:.leak = 1 OR .low = 1', '.leak=1', '.low=1'))

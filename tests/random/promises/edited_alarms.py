@@ -45,7 +45,7 @@ class Model:
         self.watches: list[Watch] = []
         self.reports: list[Offer] = []  # so far
         self.alarms: list[tuple[Watch, Timer]] = []  # that must come
-        self.ends_without_heir: list[int] = []  # undelivered alarms end then too
+        self.ends: list[tuple[int, Watch | None]] = []  # of prefixes and groups, each with its heir
         live = [offer for offer in stream.offers if not offer.is_for_subscribe]
         events = [(offer.time, self.read, offer) for offer in live]
         events += [(edit.time, self.edit, edit) for edit in stream.subscription.edits]
@@ -109,7 +109,7 @@ class Model:
         # A timer of its own gives way only to a fault that the new filter would have seen from its beginning.
         tested = timer.stored + timer.reports * bool(own)
         if all(new.job.truth(offer.message) for offer in tested):
-            if not own or not own.is_raised and timer.due < own.due:
+            if not own or not own.is_raised and timer.due < own.due and own.stored[-1] in timer.stored:
                 new.timer = timer
 
     def watch_of(self, job: Any) -> Watch | None:
@@ -142,10 +142,20 @@ class Model:
             old.clients.remove(edit.client)
         if old and not old.clients:
             old.end = edit.time
-            if (is_group or not edit.added) and not (new and new.job.subject == old.job.subject):
-                self.ends_without_heir.append(edit.time)
+            if is_group or not edit.added:
+                self.ends.append((edit.time, new if new and new.job.subject == old.job.subject else None))
         if edit.added and new and not is_group:
             self.replay(new, edit.time)
+
+
+def is_taken(stream: Stream, heir: Watch | None, watch: Watch, timer: Timer) -> bool:
+    """Whether an undelivered alarm outlives its prefix or group. A new prefix that has seen the message decides by its own
+    filter: a warning must not arrive as an escalation. Only a wait can have begun too early for it to see."""
+    if not heir or stream.subscription.role == 'group':
+        return bool(heir)
+    seen = [offer for offer in timer.reports if offer.time > heir.start]
+    waits_no_longer = heir.job.kind == 'becomes' and 0 < heir.job.time <= watch.job.time
+    return not seen or waits_no_longer and all(heir.job.truth(offer.message) for offer in seen)
 
 
 def has_arrived(model: Model, watch: Watch, timer: Timer) -> bool:
@@ -157,7 +167,11 @@ def has_arrived(model: Model, watch: Watch, timer: Timer) -> bool:
     end, deadline = next(ends, NEVER), stream.deadline(timer.due, SLACK)
     if any(first <= copy.offer.number < end and timer.since <= copy.time <= deadline for copy in stream.copies):
         return True
-    return any(timer.since <= t <= deadline and stream.during(t, t, *HOLD_UPS) for t in model.ends_without_heir)
+    return any(
+        timer.since <= time <= deadline and stream.during(time, time, *HOLD_UPS)
+        for time, heir in model.ends
+        if not is_taken(stream, heir, watch, timer)
+    )
 
 
 def explains(watch: Watch, watches: list[Watch], reports: list[Offer], copy: Copy) -> bool:

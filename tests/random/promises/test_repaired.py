@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 import interruptions
+import edits
 import jobs
 import judge
 import plant
@@ -70,3 +71,30 @@ def test_a_plain_clients_queued_messages_are_not_taken_for_leftovers():
 def test_a_watchdog_has_its_last_report_after_a_crash():
     """With an older report, the judge took the alarm of a later replay for a late one."""
     assert breaches_of(random_history('recommended', 573298879, 'mosquitto.db', True, [], 60)) == []
+
+
+def test_a_second_member_does_not_postpone_the_watchdog_of_its_new_group():
+    """Its old filter may have ignored signs of life, but that of the first member has not."""
+    plain, gets, hot = edits.alarm('silent', 10), edits.alarm('silent', 10, gets=True), edits.alarm('silent', 10, 30)
+    moves = ('edit', hot, 'clienta'), ('edit', hot, 'clientb')
+    steps = [('edit', gets, 'clientb'), report(40), ('wait', 9000), *moves, ('wait', 4500), report(41)]
+    assert breaches_of(edits.history('mosquitto.db', [edits.subscriber('client', 'group', plain, 20)], steps)) == []
+
+
+def test_a_new_prefix_takes_an_undelivered_alarm_whose_last_report_it_has_seen():
+    """It has missed the beginning of the fault, so its own wait is not over when the fault ends."""
+
+    def all_report(value):
+        return 'publish', *[jobs.Message(f'd/{i}', v=value) for i in range(4)]
+
+    old, new = edits.alarm('becomes', 10, 30), edits.alarm('becomes', 10, 33)
+    overlap = (
+        ('edit', new, 'client'),
+        LEAVE,
+        all_report(41),
+        ('wait', 4500),
+        all_report(20),
+        ('drop_old_prefix', 'client'),
+    )
+    steps = [all_report(40), ('wait', 9000), *overlap]
+    assert breaches_of(edits.history('mosquitto.db', [edits.subscriber('client', 'prefix', old, 1)], steps)) == []
