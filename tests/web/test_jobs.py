@@ -526,10 +526,10 @@ def test_menu_offers_what_fits() -> None:
     open_house()
     user = Mouse()
     for row, value, wanted in (
-        ('battery=14', 'battery', 'condition once ends remind lasted finished changed ignore every mean get'),
-        ('battery=14', 'contact', 'condition once remind lasted finished changed ignore every get'),
-        ('water_leak', 'water_leak', 'condition once remind lasted changed ignore every get'),
-        ('$payload=OFF', 'OFF', 'condition once remind lasted finished changed every'),
+        ('battery=14', 'battery', 'condition once ends remind lasted finished changed ignore cooldown every mean get'),
+        ('battery=14', 'contact', 'condition once remind lasted finished changed ignore cooldown every get'),
+        ('water_leak', 'water_leak', 'condition once remind lasted changed ignore cooldown every get'),
+        ('$payload=OFF', 'OFF', 'condition once remind lasted finished changed cooldown every'),
     ):
         user.value(row, value)
         assert choices() == wanted.split(), choices()
