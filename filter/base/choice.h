@@ -26,15 +26,20 @@ struct sf_choice {
     uint32_t n_paths[SF_CHOICE_HASHES + 1][SF_EXTENT_NONE]; /* by hash and extent */
 };
 
-/* The result is below SF_CHOICE_HASHES. */
-static inline uint32_t sf_choice_hash(struct sf_text name) {
+/* A fast hash without a key, for uses in which a sender gains nothing from a collision. */
+static inline uint32_t sf_name_hash(struct sf_text name) {
     const uint64_t odd = UINT64_C(0x9E3779B97F4A7C15);
     uint64_t hash = 0;
     for (size_t at = 0; at < name.bytes; at += sizeof hash) {
         hash = (hash ^ sf_text_word(name.data + at, name.bytes - at)) * odd;
         hash ^= hash >> 29;
     }
-    return (uint32_t)(hash * odd >> (64 - SF_CHOICE_BITS));
+    return (uint32_t)(hash * odd >> 32);
+}
+
+/* The result is below SF_CHOICE_HASHES. */
+static inline uint32_t sf_choice_hash(struct sf_text name) {
+    return sf_name_hash(name) >> (32 - SF_CHOICE_BITS);
 }
 
 /* Without a choice, everything is read. */

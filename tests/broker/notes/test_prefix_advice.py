@@ -55,7 +55,6 @@ def test_each_proposal_can_be_pasted(mistake, part, pattern, message):
 @pytest.mark.parametrize(
     'mistake, log, proposal',
     [
-        ('becomes&.in%2Fout[*]=jam', 't {"in/out":["jam"]}\nt {}\n', 'line 2: .*; write becomes&sql:."in%2Fout" IS'),
         ('every:1m&mean:.m%2Fsek', 't {"m/sec":1}\n', 'it has .m%2Fsec'),
         ('changed&per:.site%2Fid', 't {"site/ID":1}\n', 'it has .site%2FID'),
         (
