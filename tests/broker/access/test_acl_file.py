@@ -65,7 +65,7 @@ def test_the_readable_topics_of_a_device_are_joined(event, store):
 def test_a_new_login_learns_nothing_from_the_topics_of_the_old_one(crashes):
     """After the crash, the broker has the session with the login that it had at first."""
     broker = PluginBroker(acl=HIDES_SECRET)
-    options = ['becomes:1m'] if crashes else ['becomes', 'changed', 'every:1h', 'becomes:1m']
+    options = ['becomes:1m'] if crashes else ['becomes', 'changed', 'every:1h', 'cooldown:1h', 'becomes:1m']
     for option in options:
         broker.add_client(option, f'x/%2B?{option}&per:$topic[0]&.v>1').leave()
     broker.save()
@@ -174,7 +174,7 @@ def test_a_file_for_another_listener_hides_nothing():
 def test_hidden_topics_use_none_of_the_limits(lines):
     limit = 'plugin_opt_max_topics_per_client 20\n' * lines.startswith('per_topic')
     broker = PluginBroker(f'{limit}plugin_opt_{lines}\n', acl=WRITE_ALL + 'pattern read t/%u/#\n')
-    options = ['silent:1m', 'becomes:1m&.v>0', 'changed', 'becomes&skip:first&.v>0', 'changed&spike:.v:5']
+    options = ['silent:1m', 'becomes:1m&.v>0', 'changed', 'cooldown:1h', 'becomes&skip:first&.v>0', 'changed&spike:.v:5']
     texts = [f'{share}t/%23?{option}' for share in ('', '$share/g/') for option in options]
     clients = {text: broker.add_client(str(i), text) for i, text in enumerate(texts)}
     for v in 0, 1:
