@@ -27,7 +27,8 @@ static struct record *find_place(struct throttle *throttle, struct throttle_mess
         records_drop(records, own); /* two keys have become one, and the newer message counts */
     } else if (own != NULL && is_up_to_date(throttle, own)) {
         /* The earlier start counts, unless a sign of life has come since. */
-        const bool is_alive = running != NULL && records->is_silent && !running->is_replay;
+        const bool is_alive = running != NULL && records->is_silent && !running->is_replay &&
+                              running->message != timer->message;
         if (running != NULL && !is_alive && timer->due_ms < running->due_ms) {
             running->due_ms = timer->due_ms;
             records_move(records, own, PLACE_TIMED);

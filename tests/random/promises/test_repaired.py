@@ -81,6 +81,15 @@ def test_a_second_member_does_not_postpone_the_watchdog_of_its_new_group():
     assert breaches_of(edits.history('mosquitto.db', [edits.subscriber('client', 'group', plain, 20)], steps)) == []
 
 
+def test_a_second_member_brings_its_earlier_watchdog_to_its_new_group():
+    """The first member has shortened its time, which counts from the change."""
+    short, gets = edits.alarm('silent', 5), edits.alarm('silent', 5, gets=True)
+    moves = ('edit', gets, 'clienta'), ('edit', gets, 'clientb')
+    steps = [('edit', edits.alarm('silent', 10), 'clienta'), report(40), ('wait', 4500), *moves]
+    steps += [('wait', 3000), report(41)]
+    assert breaches_of(edits.history('mosquitto.db', [edits.subscriber('client', 'group', short, 20)], steps)) == []
+
+
 def test_a_new_prefix_takes_an_undelivered_alarm_whose_last_report_it_has_seen():
     """It has missed the beginning of the fault, so its own wait is not over when the fault ends."""
 
