@@ -55,7 +55,8 @@ def count(arguments: argparse.Namespace, load: Load, is_baseline: bool) -> float
             broker.subscribers.append(client)
         broker.publish([message('t/faulty/state', {'v': 9}), *messages])
         assert broker.delivered() > 0, 'the subscribers get nothing'
-        return broker.publish(messages)
+        instructions = broker.publish(messages)
+    return instructions
 
 
 def is_within_limit(arguments: argparse.Namespace, load: Load) -> bool:

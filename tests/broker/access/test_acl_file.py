@@ -174,7 +174,14 @@ def test_a_file_for_another_listener_hides_nothing():
 def test_hidden_topics_use_none_of_the_limits(lines):
     limit = 'plugin_opt_max_topics_per_client 20\n' * lines.startswith('per_topic')
     broker = PluginBroker(f'{limit}plugin_opt_{lines}\n', acl=WRITE_ALL + 'pattern read t/%u/#\n')
-    options = ['silent:1m', 'becomes:1m&.v>0', 'changed', 'cooldown:1h', 'becomes&skip:first&.v>0', 'changed&spike:.v:5']
+    options = [
+        'silent:1m',
+        'becomes:1m&.v>0',
+        'changed',
+        'cooldown:1h',
+        'becomes&skip:first&.v>0',
+        'changed&spike:.v:5',
+    ]
     texts = [f'{share}t/%23?{option}' for share in ('', '$share/g/') for option in options]
     clients = {text: broker.add_client(str(i), text) for i, text in enumerate(texts)}
     for v in 0, 1:
