@@ -152,6 +152,7 @@ def scalars_and_files(n):
         b'\xef\xbb\xbf{"v":9}' + b' ' * n, b'\xef\xbb\xbf' + b' ' * n + b'9', b'9' + bytes(n), b'-9.5e+1' + b' ' * n,
         b'9.0' + b'0' * n, b'true' + b'\n' * n, b'-Infinity' + b' ' * n, b' ' * 62 + b'true' + b' ' * n,
         '{"v":9}'.encode('utf-16') + b' \0' * n, (' ' * n + '{"v":9}').encode('utf-16'),
+        b'\xef\xbb\xbf' * 2 + b'{"v":9}' + b' ' * n,
     ]
 # fmt: on
 
