@@ -4,15 +4,17 @@
  *
  * A start drops each saved filter whose session the broker lacks. So one start without the database, as with
  * `persistence false`, would erase them all, and the sessions would later return unfiltered. Such a start therefore
- * renames the state file to <path>.old, the *kept file*, and begins a new one.
+ * renames the state file to <path>.old, the *kept file*, and begins a new one with the next *generation*.
  *
  * Clients also subscribe during that run. If the next start has no sessions either, their filters must not replace the
  * kept file. So the new state file mentions a hidden client, until a new database has filters of its own.
  *
- * A start with sessions looks at two files: the kept one, and the one that the mark names (database_mark.h). The start
- * is refused if such a file has the filter of a restored subscription, and the state file has none. But the operator
- * may have deleted the database on purpose, and a client may since have subscribed without a filter. The kept file
- * therefore counts only if the mark was saved before it was kept. persist-sqlite has no mark, so there we only log.
+ * The mark in mosquitto.db has the place and generation of its state file (database_mark.h). The file with that
+ * generation may since have been kept, or left at that place. It is then the *former file*. A start with a mark is
+ * refused if the default state file is missing, or if only the former file has the filter of a restored subscription.
+ *
+ * A database that was begun anew on purpose has the next generation, so its clients can subscribe without their former
+ * filters. persist-sqlite has no mark to show that, so there we only log what the kept file has.
  */
 #ifndef PLUGIN_FORMER_FILES_H
 #define PLUGIN_FORMER_FILES_H

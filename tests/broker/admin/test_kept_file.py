@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from test_start_warnings import LOCATION, SAVES, SQLITE, STATE, Site
-from test_state_place import follow, is_filtered, refusal, with_filter
+from test_state_place import follow, is_filtered, refusal, restart_as_advised, with_filter
 
 KEPT = STATE + '.old'
 DATABASES = {SAVES: 'mosquitto.db', SQLITE: 'mosquitto.sqlite3'}
@@ -76,11 +76,48 @@ def test_filters_that_were_never_saved_do_not_replace_the_kept_file(expiry_s):
 
 @pytest.mark.parametrize('store', DATABASES, ids=DATABASES.values())
 def test_the_filters_of_a_new_database_are_kept_in_their_turn(store):
-    site = with_filter(LOCATION + store, 'earlier')
+    """The client comes back with a filter of the same length, so only its generation tells the files apart."""
+    site = Site(LOCATION + store)
+    site.add_client('reader', 't?.a<5').leave()
     start_without_database(site, store)
     site.add_client('reader', 't?.a>5').leave()
     return_and_follow_advice(site, store, start_without_database(site, store))
     assert is_filtered(site)
+
+
+@pytest.mark.parametrize('has_leftover', [False, True])
+def test_the_database_is_moved_before_the_configuration_is_edited(tmp_path, has_leftover):
+    site = with_filter(LOCATION + SAVES)
+    (tmp_path / 'mosquitto.db').write_bytes(start_without_database(site, SAVES))
+    if has_leftover:
+        (tmp_path / STATE).write_text('{"subscription-filter":4}\n')
+    restart_as_advised(site, f'{SAVES}persistence_location {tmp_path}\n')
+    assert is_filtered(site) and site.warnings() == []
+
+
+def test_the_kept_file_is_named_if_the_new_one_is_deleted():
+    site = with_filter(LOCATION + SAVES)
+    site.restart_with(LOCATION)
+    site.stop()
+    (site.folder / STATE).unlink()
+    follow(refusal(site, LOCATION + SAVES))
+    site.start()
+    assert is_filtered(site)
+
+
+def test_a_backup_is_restored_beside_a_later_kept_file():
+    site = with_filter(LOCATION + SAVES, 'other')
+    site.add_client('reader', 't').leave()
+    site.stop()
+    backup = {name: (site.folder / name).read_bytes() for name in (STATE, DATABASES[SAVES])}
+    site.start()
+    site.add_client('reader', 't?.a>5').leave()
+    start_without_database(site, SAVES)
+    site.stop()
+    for name, content in backup.items():
+        site.write(name, content)
+    site.start()
+    assert len(site.got(site.add_client('reader'))) == 2 and site.warnings() == []
 
 
 def test_a_database_that_was_deleted_on_purpose_stops_no_start(tmp_path):
