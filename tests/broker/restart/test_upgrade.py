@@ -23,12 +23,19 @@ CLIENTS = {
     'large': ['$share/jobs/site/+/t?.t>0'],
     'pager': ['$share/pagers/site/+/t?silent:10m'],
     'waiter': ['$share/waiters/site/+/t?becomes:10m&.t>0'],
+    'raised': ['site/+/t?silent:30s'],  # these three are due before the upgrade
+    'waited': ['site/+/t?becomes:30s&.t>0'],
+    'paged': ['$share/paged/site/+/t?silent:30s'],
     'tenant': ['site/+/t?silent:10m'],
 }
 
 
 def user_of(name):
     return 'bob' if name == 'tenant' else 'ann'
+
+
+def received(client):
+    return sorted((m.topic, m.payload, m.qos, sorted(m.properties.items())) for m in client.messages())
 
 
 def deliveries(new_plugin, store, acl, crashes):
@@ -43,6 +50,7 @@ def deliveries(new_plugin, store, acl, crashes):
         broker.wait(2)
         broker.save()
         broker.wait(60)
+        broker.wait(2)  # the plugin saves the alarms that it has raised
         broker.use(new_plugin or old_plugin)
         broker.restart(crashes)
         broker.publisher.publish('site/b/t', b'{"door":"open"}', qos=1)
@@ -51,7 +59,7 @@ def deliveries(new_plugin, store, acl, crashes):
             broker.wait(60)
         assert 'Error: subscription-filter' not in broker.log()
         clients = {name: broker.add_client(name, user=user_of(name)) for name in CLIENTS}
-        return {name: sorted((m.topic, m.payload) for m in client.messages()) for name, client in clients.items()}
+        return {name: received(client) for name, client in clients.items()}
 
 
 @pytest.mark.parametrize('crashes', [False, True], ids=['stop', 'crash'])
