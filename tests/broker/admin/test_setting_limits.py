@@ -43,7 +43,7 @@ def test_changed_compares_the_bytes_of_payloads_that_filters_may_not_read():
 def test_every_delivery_option_counts_the_payload_of_retained_messages():
     broker = PluginBroker('plugin_opt_retained filter\nplugin_opt_max_retained_bytes 110000')
     for n in range(5):
-        broker.publisher.publish(f't/{n}', b'x' * 58000, properties=[('zone', 'a')], retain=True, qos=1)
+        broker.publisher.publish(f't/{n}', b'[]'.ljust(58000), properties=[('zone', 'a')], retain=True, qos=1)
     wanted = {'zone=a': 5, 'becomes&zone=a': 2, 'every:1m': 2, 'get:zone': 2}
     clients = ((text, broker.add_client(f'c{n}', f't/%23?{text}')) for n, text in enumerate(wanted))
     assert {text: len(client.messages()) for text, client in clients} == wanted
