@@ -1,20 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/dryrun/as_sent.h"
 
+#include "filter/base/error.h"
 #include "filter/base/subscription.h"
 #include "filter/base/utf8.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* Limits of clients and brokers for any subscription string. */
 enum { MAX_SLASHES = 200, MAX_BYTES = 65535 };
-
-static enum sf_status refuse_spot(struct sf_error *error, size_t offset, size_t length, const char *text) {
-    *error = (struct sf_error){.code = SF_E_TOPIC, .offset = offset, .length = length};
-    snprintf(error->text, sizeof error->text, "%s", text);
-    return SF_E_TOPIC;
-}
 
 /* Why MQTT does not allow a character in strings; NULL: it does. */
 static const char *fault_of_character(uint32_t code) {
@@ -60,7 +54,7 @@ enum sf_status as_sent_check(const char *text, size_t bytes, struct sf_error *er
     size_t n_slashes = 0;
     size_t length = 0;
     if (bytes == 0) {
-        return refuse_spot(error, 0, 0, "a topic filter has at least one character");
+        return sf_error_set(error, SF_E_TOPIC, 0, 0, "a topic filter has at least one character");
     }
     for (size_t i = 0; i < bytes; i += length) {
         uint32_t code = 0;
@@ -74,10 +68,10 @@ enum sf_status as_sent_check(const char *text, size_t bytes, struct sf_error *er
             fault = "more than 200 slashes end the connection, even in the expression";
         }
         if (fault) {
-            return refuse_spot(error, i, length, fault);
+            return sf_error_set(error, SF_E_TOPIC, i, length, "%s", fault);
         }
     }
     return bytes <= MAX_BYTES ? SF_OK
-                              : refuse_spot(error, MAX_BYTES, bytes - MAX_BYTES,
-                                            "more than 65535 bytes cannot be sent as a subscription");
+                              : sf_error_set(error, SF_E_TOPIC, MAX_BYTES, bytes - MAX_BYTES,
+                                             "more than 65535 bytes cannot be sent as a subscription");
 }
