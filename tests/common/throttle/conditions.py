@@ -11,6 +11,7 @@ from typing import Any
 Value = str | None  # a text; None: the null of JSON
 Truth = bool | None  # None: unknown
 NUMBER = re.compile(r'\s*[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][+-]?[0-9]+)?\s*', re.ASCII)
+INFINITE = re.compile('[+-]?(inf|infinity|ovf)', re.IGNORECASE)
 NO_READING = re.compile('[+-]?(nan|inf|infinity|ovf)|unavailable|unknown', re.IGNORECASE)
 Step = str | int | tuple[str, str]  # a name or *, an index, or a selector
 
@@ -98,8 +99,9 @@ class Comparison:
         values = [each for each in found if isinstance(each, str)]
         gaps = {each for each in found if isinstance(each, Gap)}
         readings = [each for each in values if self.kind in ('string', 'presence') or not NO_READING.fullmatch(each)]
+        without_reading = Doubt.NULL if self.kind != 'order' and any(map(INFINITE.fullmatch, values)) else None
         if truth is False:
-            return None if values and not readings and self.kind != 'order' else False
+            return without_reading if values and not readings and self.kind != 'order' else False
         if not is_negated and any(self.test(each) is not None for each in readings):
             return False
         if gaps & {Gap.NULL, Gap.NULL_ABOVE}:
@@ -107,7 +109,7 @@ class Comparison:
             return False if self.kind == 'string' and not others else Doubt.NULL
         if not values and gaps & {Gap.EMPTY_LIST, Gap.NO_ELEMENT}:
             return False if gaps == {Gap.EMPTY_LIST} else Doubt.GONE
-        return None if not readings or self.kind == 'order' else False
+        return without_reading if not readings or self.kind == 'order' else False
 
 
 @dataclass(frozen=True)

@@ -170,7 +170,7 @@ static const struct {
     {"sql:.o[*] NOT BETWEEN 1 AND 9", "='o':[0,0]; 'o':[0,nan]; 'o':[0,0]"},
     {".o[*]!=1", "='o':[0,0]; 'o':[0,null]; ='o':[0,0]"},
     /* a probe that fails has no reading, however its firmware prints that */
-    {".t=0", "='t':0; 't':nan; 't':-nan; 't':+Inf; 't':-INF; 't':ovf; 't':Infinity; 't':0"},
+    {".t=0", "='t':0; 't':nan; 't':-nan; 't':+NaN; 't':0"},
     {".leak=true", "='leak':true,'t':nan; 'leak':false,'t':ovf; ='leak':true,'t':-inf"},
     /* a message without the value of get: is no alarm, but its comparisons count */
     {"get:.m&sql:.a OR .b", "='a':true,'m':1; 'b':true; 'a':false; 'a':true,'m':1"},
