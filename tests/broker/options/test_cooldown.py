@@ -31,6 +31,15 @@ def test_a_pause_survives_a_reload_and_an_equal_subscribe(place):
     assert received(client) == ['next']
 
 
+def test_a_reload_does_not_make_a_repeat_urgent():
+    broker = PluginBroker()
+    client = broker.add_client('c', 'bell?cooldown:1h&unless:changed:$payload')
+    ring(broker, 'front')
+    broker.reload_files()
+    ring(broker, 'front', 'back')
+    assert received(client) == ['front', 'back']
+
+
 def test_another_filter_or_a_restart_ends_a_pause():
     broker = PluginBroker()
     client = broker.add_client('c', 'bell?cooldown:1h')
