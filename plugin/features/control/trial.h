@@ -10,14 +10,17 @@
 
 #include <jansson.h>
 
-/* Initialize `settings`, and leave the rest zero. */
+/* Initialize the first three members, and leave the rest zero. */
 struct trial {
     const struct settings *settings;
     const char *topic_filter; /* borrowed until the simulator has begun; NULL: not known */
+    bool is_whole;            /* see sample_message_bind */
     struct sf_schema *schema;
     struct sf_filter *filter;
     struct sf_message *message;
     struct sf_message *rewritten; /* for trial_add_arrival; NULL without mean:, min: and max: */
+    struct simulator simulator;
+    bool failed; /* out of memory: a result may be missing */
 };
 
 /* Compile an expression as for a new subscription. `why` is not NULL. Call trial_deinit whatever it returns. */
@@ -29,18 +32,20 @@ SF_MUST_CHECK bool trial_copy_filter(struct trial *trial, const struct sf_filter
 
 void trial_deinit(struct trial *trial);
 
-/* The settings with which a simulator behaves like one client of this broker. */
-struct simulator_settings trial_simulator_settings(const struct trial *trial);
+/* Begin the simulator of a compiled trial. It behaves like one client of this broker, and remembers at most `max_topics`
+ * (0: as many as that client). false: out of memory. */
+SF_MUST_CHECK bool trial_begin(struct trial *trial, size_t max_topics, struct simulator_receiver receiver);
 
 /* Advance the simulator to `time`, in seconds since 1970. NULL means the present for the first message, and no change
  * for later ones. false: see *error. */
-SF_MUST_CHECK bool trial_advance(struct simulator *simulator, const json_t *time, const char **error);
+SF_MUST_CHECK bool trial_advance(struct trial *trial, const json_t *time, const char **error);
 
-/* Publish a message that sample_message_bind has bound with these arguments. `own`, `own_bytes`, `reason_out`: see
- * simulator_message. */
-SF_MUST_CHECK enum throttle_answer trial_publish(struct simulator *simulator, struct sf_message *message,
-                                                 json_t *described, bool is_whole, const void *own, size_t own_bytes,
-                                                 char *reason_out);
+/* Bind trial->message to a described message, and advance to its time. false: as for sample_message_bind. */
+SF_MUST_CHECK bool trial_bind(struct trial *trial, json_t *described, const char **error);
+
+/* Publish the message of the last trial_bind. `own`, `own_bytes`, `reason_out`: see simulator_message. */
+SF_MUST_CHECK enum throttle_answer trial_publish(struct trial *trial, json_t *described, const void *own,
+                                                 size_t own_bytes, char *reason_out);
 
 /* What get: can read of a described message apart from its payload: its topic and properties. New; NULL: out of
  * memory. */
@@ -52,7 +57,7 @@ SF_MUST_CHECK bool trial_add_arrival(const struct trial *trial, json_t *envelope
                                      const struct simulator_arrival *arrival, json_t *answer);
 
 /* Add a note to the data of an answer if the simulator has missed such results since the last call. */
-void trial_note_no_results(struct simulator *simulator, json_t *data);
+void trial_note_no_results(struct trial *trial, json_t *data);
 
 /* Add "deliveryReason" to the answer for a delivered message, or else "optionsReason". An empty `reason` adds nothing.
  * false: out of memory. */
