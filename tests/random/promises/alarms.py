@@ -29,8 +29,7 @@ def may_lose_alarm(stream: Stream, episode: Episode, offer: Offer, due: int, dea
             or stream.during(offer.time, lost, Fault.DENIED),
             'dead-connection-loss': stream.has_qos_0(offer)
             and any(t.start < t.end for t in stream.during(offer.time, lost, Fault.BROKEN)),
-            'unsaved-alarm': stream.during(offer.time, due, Fault.UNSAVED)
-            and (episode.end <= deadline or stream.subscription.role == 'group'),
+            'unsaved-alarm': stream.during(offer.time, due, Fault.UNSAVED) and episode.end <= deadline,
             'truncated-queue': stream.during(offer.time, due, Fault.TRUNCATED),
             'denied-while-away': was_denied_while_away(stream, episode, offer),
         },
