@@ -100,6 +100,19 @@ def test_after_a_crash_a_wait_goes_on_from_its_last_save(store):
         assert site.alarms[name] == [(702, 'd/1', 0), (1101, 'd/3', 500)], name
 
 
+@pytest.mark.parametrize('crashes', [False, True])
+def test_a_wait_whose_end_the_outage_has_lost_hides_no_later_fault(crashes):
+    site = Site(EACH_FORM)
+    site.report('d/1', open=True)
+    site.autosave_at(540)
+    site.interrupt(crashes, outage_s=60)  # the door closes meanwhile
+    site.run_until(720)
+    site.report('d/1', open=True)
+    site.run_until(1319, 1321)
+    for name in EACH_FORM:
+        assert site.alarms[name] == [(720, 'd/1', 0), (1321, 'd/1', 720)], name
+
+
 def test_a_crash_keeps_the_time_that_a_stop_has_saved():
     site = Site({'pager': DOORS})
     site.report('d/1', open=True)
