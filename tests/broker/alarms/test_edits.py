@@ -382,6 +382,32 @@ def test_a_stopped_new_worker_takes_no_alarms():
     assert len(site.devices(site.add_client('old'))) >= len(DEVICES) - 2
 
 
+def test_a_new_worker_that_returns_first_takes_the_backlog():
+    site = Site()
+    stopped_workers(site)
+    old = site.add_client('old', window=1)
+    site.add_client('new', group(HOTTER), window=1).leave()
+    old.leave()
+    assert len(site.devices(site.add_client('new'))) >= len(DEVICES) - 2
+
+
+@pytest.mark.parametrize('end', ['stops', 'stops later', 'unsubscribes'])
+def test_the_old_worker_gets_the_backlog_back_if_the_rollout_is_given_up(end):
+    site = Site()
+    stopped_workers(site)
+    new = site.add_client('new', group(HOTTER), window=1)
+    site.report('t/later', t=40)
+    if end == 'unsubscribes':
+        new.unsubscribe(group(HOTTER))
+    if end != 'stops later':
+        new.leave()
+    old = site.add_client('old')
+    if end == 'stops later':
+        new.leave()
+    devices = site.devices(old)
+    assert devices.count('t/later') == 1 and set(devices) >= set(DEVICES[4:])
+
+
 TENANTS = 'user ann\ntopic write t/#\nuser bob\ntopic read t/0\ntopic read t/29\nuser eve\ntopic read t/#\n'
 
 
