@@ -411,13 +411,16 @@ def test_the_old_worker_gets_the_backlog_back_if_the_rollout_is_given_up(end):
 TENANTS = 'user ann\ntopic write t/#\nuser bob\ntopic read t/0\ntopic read t/29\nuser eve\ntopic read t/#\n'
 
 
-def test_a_worker_with_its_own_login_takes_only_the_alarms_that_it_may_read():
+@pytest.mark.parametrize('has_stopped_reader', [False, True])
+def test_a_worker_with_its_own_login_takes_only_the_alarms_that_it_may_read(has_stopped_reader):
     site = Site(acl=TENANTS)
+    if has_stopped_reader:
+        site.add_client('reader', group(HOTTER), user='eve').leave()
     stopped_workers(site, users=('bob', 'eve'))
     new = site.add_client(
         'new', user='bob', packets_after=mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([group(HOTTER)], 1))
     )
-    assert site.devices(new) == ['t/0', 't/29']
+    assert site.devices(new) == ['t/0', 't/29'] * (1 + has_stopped_reader)  # the new filter has raised them too
     assert site.devices(site.add_client('old', user='eve')) == DEVICES[1:29]
 
 
