@@ -98,7 +98,8 @@ class Run:
         return {moment for each in self.differences for moment in (each.moment(), self.interrupted(each.device))}
 
     def is_repeat(self, difference: Difference, states: dict[Moment, State]) -> bool:
-        """A standing alarm comes again after a start, except with skip:first. That also shifts the next reminder."""
+        """A standing alarm comes again after a start, which also shifts the next reminder. With skip:first, only the alarm of a wait that has
+        spanned the start does: the outage may have hidden the end of its fault."""
         its_filter, slot = self.lives[difference.device].filter, difference.alarm.slot
         if not self.is_start or states[difference.moment()] is not State.STANDING:
             return False
@@ -106,7 +107,7 @@ class Run:
             return its_filter.has('refresh:') and any(
                 slot - WAIT < other.slot <= slot for other in self.got[difference.device]
             )
-        return not its_filter.has('skip:first')
+        return not its_filter.has('skip:first') or states[self.interrupted(difference.device)] is State.WAITING
 
     def added_instead(self, lost: Difference) -> Alarm | None:
         """The added alarm that replaces the lost one. No report has followed it, so it still stands when the lost alarm's wait would begin."""
@@ -139,7 +140,7 @@ class Run:
         has_null = added and any(
             slot < report.slot <= added.slot and None in report.values.values() for report in life.reports
         )
-        if self.is_start and life.filter.has('becomes:') and before is State.STANDING and has_null:
+        if self.is_start and life.filter.has('becomes:') and before is not State.QUIET and has_null:
             return 'null in the wait for a repeat'
         return None
 
