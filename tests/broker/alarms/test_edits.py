@@ -408,6 +408,41 @@ def test_the_old_worker_gets_the_backlog_back_if_the_rollout_is_given_up(end):
     assert devices.count('t/later') == 1 and set(devices) >= set(DEVICES[4:])
 
 
+def test_an_old_worker_gets_the_repeat_of_an_alarm_in_the_queue_of_a_stopped_one():
+    """The new filter does not raise it."""
+    site = Site()
+    for name in ('new', 'old', 'gone'):
+        site.add_client(name, group(HOT)).leave()
+    site.report(*DEVICES, t=33, qos=1)
+    new = site.add_client('new', group(HOTTER))
+    old = site.add_client('old')
+    site.report(*DEVICES, t=33, qos=1)
+    assert set(site.devices(new, old)) == set(DEVICES)
+
+
+def test_an_old_worker_gets_the_repeat_of_an_alarm_that_a_failed_new_one_has_taken():
+    site = Site()
+    stopped_workers(site)
+    new = site.add_client('new', group(HOTTER), window=5)
+    site.settle()
+    new.drop()
+    old = site.add_client('old')
+    site.report(*DEVICES, t=40)
+    assert set(site.devices(old)) == set(DEVICES)
+
+
+@pytest.mark.parametrize('removed', [['gone'], ['gone', 'old'], ['old', 'gone']])
+def test_the_new_group_gets_the_queues_of_the_workers_that_are_removed(removed):
+    site = Site()
+    for name in ('new', 'old', 'gone'):
+        site.add_client(name, group(HOT)).leave()
+    site.report(*DEVICES, t=40, qos=1)
+    new = site.add_client('new', group(HOTTER))
+    for name in removed:
+        site.add_client(name, expiry_s=0, clean_start=True).leave()
+    assert len(set(site.devices(new))) == 10 + 10 * len(removed)
+
+
 TENANTS = 'user ann\ntopic write t/#\nuser bob\ntopic read t/0\ntopic read t/29\nuser eve\ntopic read t/#\n'
 
 
