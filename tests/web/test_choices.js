@@ -532,6 +532,20 @@ const cases = {
         ])
             assert.strictEqual(point(menuOf(topic), 'quiet', {per}).caution, caution, `${topic} ${per}`);
     },
+    'large messages show their sensors too'() {
+        checkForEach([[(i) => ({image: 'x'.repeat(300000), device_id: 'ab'[i % 2]}), '.device_id', '']]);
+    },
+    'a long list is counted once, however deep it lies'() {
+        let payload = Array(2000).fill(0);
+        for (let depth = 0; depth < 30; depth++) payload = [payload, ...Array(20).fill([])];
+        publish('deep', JSON.stringify(payload));
+        const {nValuesIn} = page;
+        let nValues = 0;
+        page.nValuesIn = (json) => ((nValues += typeof json == 'string'), nValuesIn(json));
+        page.fieldsOf(seen.latest.get('deep'));
+        page.nValuesIn = nValuesIn;
+        assert(nValues < 10000, `${nValues} values were counted`);
+    },
     'a typed condition is not dropped without a question': () =>
         // prettier-ignore
         checkExamples([

@@ -738,6 +738,36 @@ def test_a_large_message_has_all_its_fields(n_items: int) -> None:
     assert published == order(7)[1] + ' '
 
 
+def test_fields_behind_a_thousand_values_are_plotted_and_tell_sensors_apart() -> None:
+    table = [list(range(40))] * 40
+    registers = {f'r{i}': i for i in range(1100)}
+    open_house(
+        [('table', json.dumps({'rows': table, 'device_id': name})) for name in 'abab']
+        + [('flat', json.dumps(registers | {'total': total})) for total in (3, 7)]
+    )
+    user = Mouse()
+    user.value('table', 'device_id')
+    says('#menu', 'For each none device_id 2')
+    browser.press(ESCAPE)
+    user.topic('flat')
+    for filter in '.total>5', 'changed:.total':
+        try_filter('flat', filter)
+        settle()
+        has_value('#plot-field', '.total')
+
+
+def test_a_reading_that_is_not_finite_is_no_reading() -> None:
+    words = 'nan', '-nan', 'inf', '-Infinity', 'ovf'
+    open_house([(f'probe{i}', '{"t":%s}' % t) for i, word in enumerate(words) for t in (21, 22, word)])
+    user = Mouse()
+    for i, word in enumerate(words):
+        user.value(f'probe{i}', f't: {word}')
+        browser.find('#menu[open]')
+        assert texts('#relations label:has(:checked)') == ['below'], word
+        assert len(texts('#plot-card:not([hidden]) circle')) == 2, word
+        browser.press(ESCAPE)
+
+
 def test_a_fault_that_null_has_ended_raises_no_timed_alarm() -> None:
     jam, healthy, other = (('press', payload) for payload in ('{"error":"jam"}', '{"error":null}', '{"bar":2}'))
     open_house([other, healthy])
@@ -767,6 +797,12 @@ def test_a_fault_that_null_has_ended_raises_no_timed_alarm() -> None:
     save_picture('null-is-not')
     user.choose('condition')
     check_steps(broker, user.copy(), [([healthy, jam], 1, [jam])])
+
+    user.value('press', 'error: null')
+    browser.point_at('document.querySelector("[data-choice=once] button")')
+    says('#menu-hint', 'Null raises no alarm.')
+    user.choose('once')
+    check_steps(broker, user.copy(), [([healthy, jam, jam, healthy, jam], 1, [jam, jam])])
 
 
 def test_each_alarm_does_with_null_what_its_menu_says() -> None:

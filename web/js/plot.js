@@ -63,9 +63,19 @@ function resultsOf(points, field) {
     });
 }
 
+/** The listed fields of the chosen message, and any others that a filter names. @param {string} filter */
+function fieldsToPlot(filter) {
+    const {options, conditions, dialect} = partsOf(filter);
+    const compared = conditions.flatMap((condition) => comparisonIn(condition, dialect)?.name ?? []);
+    const unlisted = [...new Set([...compared, ...options.flatMap(namesIn)])]
+        .filter((name) => /^[.[]/.test(name) && !fieldsOf(chosen).some((field) => isNameOf(name, field)))
+        .flatMap((name) => searchField(chosen, name) ?? []);
+    return [...fieldsOf(chosen), ...unlisted];
+}
+
 function showPlot() {
     const filter = input('filter').value;
-    const fields = fieldsFor(chosen, filter).filter(
+    const fields = fieldsFor(chosen, filter, fieldsToPlot(filter)).filter(
         (field) => !isNaN(numberIn(field)) || (isUnknown(field) && isNumeric(field, chosen)),
     );
     const field =
