@@ -204,6 +204,9 @@ def test_workers_take_turns():
         browser.wait(f'$("tried").querySelector("a")?.hash.endsWith("={name}")')
         says('#client-verdict', '? one of the matching members gets it')
         assert not re.search('✓|first check|TRUE', browser.text('#client-card')), name
+        reason = browser.text('#client-reason')
+        assert ('never gets any, check access control' in reason) == (name in workers), reason
+        assert ('takes the turns of this one' in reason) == (name not in workers), reason
         save_picture(f'worker-{name}')
     browser.type('#client', 'rare1')
     says('#client-verdict', '– held back')
@@ -221,6 +224,21 @@ def test_workers_take_turns():
         assert passed[name] == str(len(worker.inbox)), name
     browser.type('#search', 'rare2')
     says('#filters', 'none in its turns')
+
+
+def test_workers_with_different_throttles_take_no_turns():
+    broker = start()
+    filters = {'paused': 'cooldown:1m', 'changing': 'changed', 'large': '.amount>100'}
+    workers = [subscriber(broker, name, f'$share/w/jobs?{filter}') for name, filter in filters.items()]
+    Client(broker).publish([('jobs', '{"amount":900}')] * 2)
+    for worker in workers:
+        worker.ping()
+    assert [len(worker.inbox) for worker in workers] == [1, 1, 2]
+    open_page(broker.address)
+    browser.click('nav [data-view=filters]')
+    says('#filters .group', 'each throttle or alarm gets its own copy')
+    shares = dict(zip(texts('#filters td:first-child a'), texts('#filters td.whole')))
+    assert shares == {'paused': '50 %', 'changing': '50 %', 'large': '100 % match'}
 
 
 @pytest.mark.parametrize('device', ['pointer', 'keyboard'])
