@@ -11,16 +11,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BLANKS " \t\r\n\f\v"
+#include <utlist.h>
 
-/* No user can have these names, because of the control character. */
-#define ANONYMOUS "\x01"
-#define PATTERNS  "\x02"
+#define BLANKS    " \t\r\n\f\v"
+#define ANONYMOUS "\x01" /* no user name has a control character */
 
-/* The lines of one user name. The values of the trees are their topic filters, in acl.text. */
+enum { MAX_UNINDEXED_LINES = 8 };
+
+/* What lines say about reading a topic. Of those that match, the highest counts. */
+enum access { ACCESS_UNDECIDED, ACCESS_GRANTED, ACCESS_DENIED };
+
+struct line {
+    const char *topic_filter; /* in acl.text */
+    enum access access;
+    struct line *next; /* utlist */
+};
+
+/* The `topic` lines of one user name. */
 struct rights {
-    struct topic_tree *granted;
-    struct topic_tree *denied;
+    struct line *lines;
+    size_t n_lines;
+    struct topic_tree *index; /* of the lines; NULL: none yet. It takes 1 KB or more, and few users need one */
     bool in_table;
     UT_hash_handle hh;
 };
@@ -30,6 +41,7 @@ static struct {
     char *path; /* of the start; empty: none */
     char *text; /* the whole file, cut into words */
     struct rights *by_user;
+    struct line *patterns;
     bool has_id_pattern; /* with %c, for topics that do not begin with $ */
 } acl;
 
@@ -107,11 +119,20 @@ static bool add_line(const char *user, char *rest, bool is_pattern) {
     if (strcmp(access, "write") == 0) {
         return true;
     }
-    acl.has_id_pattern |= is_pattern && topic_filter[0] != '$' && strstr(topic_filter, "%c") != NULL;
-    struct rights *rights = get_rights(is_pattern ? PATTERNS : user);
-    /* The tree knows no %c and %u, so each pattern is a candidate for each topic. */
-    return rights != NULL && topic_tree_add(strcmp(access, "deny") == 0 ? &rights->denied : &rights->granted,
-                                            is_pattern ? "#" : topic_filter, topic_filter);
+    struct rights *rights = is_pattern ? NULL : get_rights(user);
+    struct line *line = is_pattern || rights != NULL ? malloc(sizeof *line) : NULL;
+    if (line == NULL) {
+        return false;
+    }
+    *line = (struct line){topic_filter, strcmp(access, "deny") == 0 ? ACCESS_DENIED : ACCESS_GRANTED, NULL};
+    if (is_pattern) {
+        LL_PREPEND(acl.patterns, line);
+        acl.has_id_pattern |= topic_filter[0] != '$' && strstr(topic_filter, "%c") != NULL;
+    } else {
+        LL_PREPEND(rights->lines, line);
+        rights->n_lines++;
+    }
+    return true;
 }
 
 /* false: out of memory. */
@@ -145,18 +166,27 @@ static bool read_lines(void) {
     return is_whole && (is_empty || add_lines(acl.text));
 }
 
+static void free_lines(struct line *lines) {
+    struct line *line, *next;
+    LL_FOREACH_SAFE(lines, line, next) {
+        free(line);
+    }
+}
+
 static void forget_lines(void) {
     struct rights *rights = acl.by_user;
     HASH_CLEAR(hh, acl.by_user);
     for (struct rights *next; rights != NULL; rights = next) {
         next = rights->hh.next;
-        topic_tree_free(rights->granted);
-        topic_tree_free(rights->denied);
+        topic_tree_free(rights->index);
+        free_lines(rights->lines);
         free(rights);
     }
+    free_lines(acl.patterns);
+    acl.patterns = NULL;
+    acl.has_id_pattern = false;
     free(acl.text);
     acl.text = NULL;
-    acl.has_id_pattern = false;
 }
 
 void acl_file_read(void) {
@@ -176,23 +206,52 @@ void acl_file_forget(void) {
 
 struct question {
     const char *topic;
-    const char *user; /* NULL: anonymous */
-    const char *id;   /* NULL: the lines are not patterns */
-    bool matches;
+    const char *user;   /* NULL: anonymous */
+    const char *id;     /* NULL: the lines are not patterns */
+    enum access access; /* so far */
 };
 
-static void match_line(void *user, void *topic_filter) {
-    struct question *q = user;
-    if (!q->matches && q->id == NULL) {
-        (void)mosquitto_topic_matches_sub(topic_filter, q->topic, &q->matches);
-    } else if (!q->matches && (q->user != NULL || strstr(topic_filter, "%u") == NULL)) {
-        (void)mosquitto_topic_matches_sub_with_pattern(topic_filter, q->topic, q->id, q->user, &q->matches);
+static void match_line(void *question, void *value) {
+    struct question *q = question;
+    const struct line *line = value;
+    bool matches = false;
+    if (q->id == NULL) {
+        (void)mosquitto_topic_matches_sub(line->topic_filter, q->topic, &matches);
+    } else if (q->user != NULL || strstr(line->topic_filter, "%u") == NULL) {
+        (void)mosquitto_topic_matches_sub_with_pattern(line->topic_filter, q->topic, q->id, q->user, &matches);
+    }
+    if (matches && line->access > q->access) {
+        q->access = line->access;
     }
 }
 
-static bool any_matches(const struct topic_tree *lines, struct question question) {
-    topic_tree_visit_covering(lines, question.topic, match_line, &question);
-    return question.matches;
+static void match_lines(struct question *question, struct line *lines) {
+    for (struct line *line = lines; line != NULL; line = line->next) {
+        match_line(question, line);
+    }
+}
+
+/* NULL: out of memory. */
+static struct topic_tree *new_index(struct line *lines) {
+    struct topic_tree *index = NULL;
+    for (struct line *line = lines; line != NULL; line = line->next) {
+        if (!topic_tree_add(&index, line->topic_filter, line)) {
+            topic_tree_free(index);
+            return NULL;
+        }
+    }
+    return index;
+}
+
+static void match_rights(struct question *question, struct rights *rights) {
+    if (rights->index == NULL && rights->n_lines > MAX_UNINDEXED_LINES) {
+        rights->index = new_index(rights->lines);
+    }
+    if (rights->index != NULL) {
+        topic_tree_visit_covering(rights->index, question->topic, match_line, question);
+    } else {
+        match_lines(question, rights->lines);
+    }
 }
 
 /* No pattern applies to a client with such a name. */
@@ -200,20 +259,18 @@ static bool has_wildcard(const char *name) {
     return name != NULL && strpbrk(name, "+#") != NULL;
 }
 
-/* The user's own lines come before the patterns. Within each, `deny` wins, whatever the order of the lines. */
+/* Patterns count only if none of the user's own lines matches. */
 bool acl_file_hides(const struct mosquitto *client, const char *topic) {
     struct question question = {.topic = topic, .user = mosquitto_client_username(client)};
-    const struct rights *own = find_rights(question.user == NULL ? ANONYMOUS : question.user);
-    if (own != NULL && any_matches(own->denied, question)) {
-        return true;
+    struct rights *rights = find_rights(question.user == NULL ? ANONYMOUS : question.user);
+    if (rights != NULL) {
+        match_rights(&question, rights);
     }
-    if (own != NULL && any_matches(own->granted, question)) {
-        return false;
-    }
-    const struct rights *patterns = find_rights(PATTERNS);
     question.id = mosquitto_client_id(client);
-    return patterns == NULL || has_wildcard(question.id) || has_wildcard(question.user) ||
-           any_matches(patterns->denied, question) || !any_matches(patterns->granted, question);
+    if (question.access == ACCESS_UNDECIDED && !has_wildcard(question.id) && !has_wildcard(question.user)) {
+        match_lines(&question, acl.patterns);
+    }
+    return question.access != ACCESS_GRANTED;
 }
 
 bool acl_file_depends_on_id(const struct mosquitto *client) {

@@ -42,7 +42,8 @@ void acl_file_forget(void);
  * lines, but not with that of `topic` lines. */
 bool acl_file_hides(const struct mosquitto *client, const char *topic);
 
-/* Whether the file may treat `client` unlike others with its user name. This ignores topics that begin with $. */
+/* Whether the file may treat `client` unlike others with its user name. This ignores topics that begin with $, because
+ * no share group receives those. */
 bool acl_file_depends_on_id(const struct mosquitto *client);
 
 #endif

@@ -13,12 +13,13 @@ N_FILES = 30
 DEEP = 'a/' * 20
 LEVELS = ['ann', 'bob', 'c1', 'read', 'a b', '', '%u', 'ann%u']
 USERS = ['ann', 'bob', 'a b', 'b#', 'ann/bob', 'Ann']
+KINDS = ['topic'] * 4 + ['pattern'] * 3 + ['user'] * 2 + ['#']
 CLIENTS = [('c1', 'ann'), ('c2', 'bob'), ('c3', ''), ('c+4', 'ann'), ('c5', 'a b'), ('c6', 'b#'), ('ann', 'ann/bob')]
 TOPICS = [f'{a}/{b}' for a in LEVELS for b in LEVELS] + ['read', 'ann/bob/c1', 'c1/ann/', DEEP + 'ann', DEEP + 'bob']
 
 
-def random_line(random):
-    kind = random.choice(['topic'] * 4 + ['pattern'] * 3 + ['user'] * 2 + ['#'])
+def random_line(random, kinds=KINDS):
+    kind = random.choice(kinds)
     if kind == '#':
         return random.choice(['# topic read #', '', '#user ann', '\t'])
     if kind == 'user':
@@ -36,6 +37,7 @@ def random_file(random):
     """The last line may lack its end."""
     lines = [random_line(random) for _ in range(random.randrange(40))]
     lines += ['user device', 'topic #', 'topic $CONTROL/#', f'user {random.choice(USERS)}', random_line(random)]
+    lines += [random_line(random, ['topic']) for _ in range(random.choice([0, 20]))]  # many lines get an index
     end = random.choice(['\n', '\r\n'])
     return end.join(line + random.choice(['', '', ' ', '\t', '\f', '\v']) for line in lines) + random.choice(['', end])
 
