@@ -6,7 +6,8 @@ limit.
 
 healthy  a message that raises no alarm of becomes, while another device has one. The user has 1,000 lines
 repeat   a message that changed holds back, beside the same file
-workers  a job for twenty workers with two filters. Each has its own login, with one line
+workers  a job for twenty workers with two filters. Each has its own login, with one line. The job matches both
+         filters, or only one
 """
 
 import argparse
@@ -36,7 +37,10 @@ LOADS = {
         Load(ONE_USER, ['t/%23?becomes&per:$topic[1]&.v>5'], 1.15),
     ],
     'repeat': [Load(ONE_USER, ['t/%23?changed'], 1.05), Load(ONE_USER, ['t/%23?changed&per:$topic[1]'], 1.15)],
-    'workers': [Load(WORKERS, [f'$share/w/t/%23?.v>{-1 - i % 2}' for i in range(20)], 5)],
+    'workers': [
+        Load(WORKERS, [f'$share/w/t/%23?.v>{-1 - i % 2}' for i in range(20)], 5),
+        Load(WORKERS, [f'$share/w/t/%23?.v={i % 2}' for i in range(20)], 1.15),
+    ],
 }
 
 
