@@ -25,6 +25,11 @@ def change_acl(broker, acl):
     broker.reload_files()
 
 
+def remove_access_plugin(broker):
+    broker.configuration = '\n'.join(line for line in broker.configuration.split('\n') if '_acl_file' not in line)
+    broker.restart()
+
+
 # ---- joined topics ----
 
 
@@ -102,8 +107,7 @@ def test_what_was_saved_apart_is_not_joined_with_hidden_topics(order):
     broker.add_client('pager', *filters).leave()
     for topic in ['dev/well/open', 'dev/dead/open', 'dev/dead/secret', 'job/a/open', 'job/b/secret'][::order]:
         report(broker, topic, v=0)
-    broker.configuration = '\n'.join(line for line in broker.configuration.split('\n') if '_acl_file' not in line)
-    broker.restart()
+    remove_access_plugin(broker)
     pager = broker.add_client('pager')
     for topic in 'job/a/open', 'job/b/open':
         report(broker, topic, v=2)
@@ -111,6 +115,38 @@ def test_what_was_saved_apart_is_not_joined_with_hidden_topics(order):
         report(broker, 'dev/well/open')
         broker.wait(40)
     assert topics(pager) == ['job/a/open', 'dev/dead/open']
+
+
+@pytest.mark.parametrize('age', [50, 70], ids=['timer', 'denied alarm'])
+def test_a_hidden_message_that_was_saved_apart_neither_hastens_nor_hides_an_alarm(age):
+    broker = PluginBroker(ACCESS_PLUGIN, acl=HIDES_SECRET)
+    options = 'becomes:1m&.v>1', 'silent:1m&changed:.v'
+    for option in options:
+        broker.add_client(option, f'x/%2B?{option}&per:$topic[0]').leave()
+    report(broker, 'x/secret', v=2)
+    broker.wait(age)
+    remove_access_plugin(broker)
+    clients = [broker.add_client(option) for option in options]
+    report(broker, 'x/open', v=2)
+    broker.wait(55)
+    assert [topics(client) for client in clients] == [[], []]
+    broker.wait(10)
+    assert [topics(client) for client in clients] == [['x/open'], ['x/open']]
+
+
+@pytest.mark.parametrize('crashes', [False, True])
+def test_a_joined_watchdog_survives_a_start_with_a_mistake_in_the_acl(crashes):
+    broker = PluginBroker(acl=ALLOW_ALL)
+    broker.add_client('pager', 'x/%2B?silent:1m&per:$topic[0]').leave()
+    report(broker, 'x/open')
+    broker.wait(2)
+    broker.save()
+    broker.write('acl', WRITE_ALL)
+    broker.restart(crashes)
+    change_acl(broker, ALLOW_ALL)
+    pager = broker.add_client('pager')
+    broker.wait(61)
+    assert topics(pager) == ['x/open']
 
 
 def test_a_hidden_birth_neither_ends_nor_hides_an_alarm():
