@@ -64,11 +64,12 @@ class Reading:
         return self.questions[-1] in self.affirmed
 
     def is_ignored(self, offer: Offer) -> bool:
-        """A hidden message counts only for a topic that the options know. They surely know an alarm that it ends."""
+        """A hidden message counts only for a topic that the options know. They surely know an alarm that it ends,
+        and a watchdog that has begun since the last start."""
         if not offer.is_known_hidden:
             return False
         stands = self.job.kind == 'becomes' and self.knows_episode and self.episodes[-1].end == NEVER
-        if stands and not self.job.truth(offer.message):
+        if stands and not self.job.truth(offer.message) or self.job.kind == 'silent' and self.knows_episode:
             return False
         denial = self.stream.during(offer.time, offer.time, Fault.DENIED)
         return bool(denial) and self.ask('is the hidden topic unknown?', denial[-1].start + len(self.episodes))
