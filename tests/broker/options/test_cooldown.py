@@ -71,6 +71,31 @@ def test_a_copy_that_a_full_queue_drops_hides_no_event(is_offline, rings_while_f
     assert len(got) == 1 and got != ['dropped']
 
 
+@pytest.mark.parametrize('text', ['cooldown:1h', 'cooldown:1h&per:$topic[0]', 'cooldown:1h&unless:changed:.state'])
+def test_a_deletion_does_not_make_up_for_a_dropped_event(text):
+    broker = PluginBroker('max_queued_messages 3')
+    client = broker.add_client('c', f'bell?{text}', 'noise', window=1)
+    broker.publisher.publish('noise', *[b'n'] * 10, qos=1)
+    ring(broker, 'dropped', retain=True)
+    assert received(client) == []
+    ring(broker, '', retain=True)
+    ring(broker, 'second', 'third')
+    assert received(client) == ['', 'second']
+
+
+def test_an_event_in_place_of_a_dropped_deletion_is_deleted_too():
+    broker = PluginBroker('max_queued_messages 3')
+    client = broker.add_client('c', 'bell?cooldown:1h', 'noise', window=1)
+    ring(broker, 'first', retain=True)
+    broker.publisher.publish('noise', *[b'n'] * 10, qos=1)
+    ring(broker, '', 'second', retain=True)
+    got = received(client)
+    for _ in range(3):  # the plugin waits for the client's queue to become quiet
+        broker.wait(1)
+    ring(broker, '', retain=True)
+    assert (got + received(client))[-1] == ''
+
+
 def test_a_group_has_one_pause_which_hidden_messages_do_not_begin():
     broker = PluginBroker(config={'rules': [{'name': 'public', 'topic': '#', 'read': "$payload <> 'secret'"}]})
     workers = [broker.add_client(name, '$share/g/bell?cooldown:1h') for name in 'vw']
