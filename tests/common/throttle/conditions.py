@@ -175,12 +175,14 @@ def news(
 
 
 def omitted_lists(expression: Expression, fields: dict[str, Value], waiting: dict[str, Value]) -> set[Place]:
-    """The comparisons whose list is the only top-level member that a message lacks, compared with the waiting one."""
+    """The comparisons whose list is the only top-level member that a message lacks, compared with the waiting one.
+    Not those that an empty list satisfies."""
     names, before = ({name for name in each if name[0] == '.' and name != '.'} for each in (fields, waiting))
     return {
         place
-        for place, comparison, _ in comparisons(expression)
+        for place, comparison, is_negated in comparisons(expression)
         if names
+        and not (is_negated and '*' in comparison.steps)
         and comparison.steps
         and not is_name(comparison.steps[0])
         and names == before - {comparison.field} != before
