@@ -53,11 +53,12 @@ static void shorten(char *out, size_t longest, struct sf_text text) {
 /* What shorten needs beyond `longest`: the last character and an ellipsis. */
 enum { END_BYTES = sizeof((struct sf_glyph *)NULL)->shown + sizeof ellipsis };
 
-const char *sf_quote(struct sf_quoted *quoted, struct sf_text text) {
+struct sf_quoted sf_quote(struct sf_text text) {
     enum { LONGEST = 40 };
-    _Static_assert(LONGEST + END_BYTES <= sizeof quoted->text, "the end fits");
-    shorten(quoted->text, LONGEST, text);
-    return quoted->text;
+    struct sf_quoted quoted;
+    _Static_assert(LONGEST + END_BYTES <= sizeof quoted.text, "the end fits");
+    shorten(quoted.text, LONGEST, text);
+    return quoted;
 }
 
 struct sf_shown sf_show(struct sf_text text) {

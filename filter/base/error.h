@@ -14,9 +14,8 @@ struct sf_quoted {
     char text[64];
 };
 
-/* Write `text` to *quoted. Long texts are cut short, and invisible characters are written by name (visible.h).
- * Returns quoted->text. */
-const char *sf_quote(struct sf_quoted *quoted, struct sf_text text);
+/* Long texts are cut short, and invisible characters are written by name (visible.h). */
+struct sf_quoted sf_quote(struct sf_text text);
 
 /* Like sf_quote, for a name in a note. People copy such a name, so it has more room. */
 struct sf_shown {
