@@ -25,13 +25,8 @@ static const struct sf_node *quoted_name_of(const struct sf_node *condition) {
     return begins_like_field(right->text) && !begins_like_field(left->text) ? right : left;
 }
 
-static const struct sf_node *find_quoted_name(const struct sf_node *node) {
-    const struct sf_node *found = quoted_name_of(node);
-    for (const struct sf_node *child = node->first; child != NULL && found == NULL;
-         child = child->next) {
-        found = find_quoted_name(child);
-    }
-    return found;
+static bool has_quoted_name(const struct sf_node *node) {
+    return quoted_name_of(node) != NULL;
 }
 
 static void note_quoted_name(struct sf_arena *arena, struct sf_text name, bool is_rule,
@@ -56,9 +51,9 @@ static void note_quoted_name(struct sf_arena *arena, struct sf_text name, bool i
 
 bool sf_notes_on_constants(struct sf_arena *arena, const struct sf_node *root, bool is_rule,
                            const struct sf_notes *notes) {
-    const struct sf_node *name = find_quoted_name(root);
-    if (name != NULL) {
-        note_quoted_name(arena, name->text, is_rule, notes);
+    const struct sf_node *condition = sf_node_find(root, has_quoted_name);
+    if (condition != NULL) {
+        note_quoted_name(arena, quoted_name_of(condition)->text, is_rule, notes);
     }
-    return name != NULL;
+    return condition != NULL;
 }

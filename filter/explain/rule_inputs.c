@@ -21,7 +21,7 @@ static void add_inputs(const struct sf_fields *fields, const struct sf_node *nod
                        bool is_in_null_test, struct sf_rule_inputs *inputs) {
     if (node->type == SF_NODE_FIELD) {
         const bool is_function = node->field.source == SF_SOURCE_FUNCTION;
-        const struct sf_field *field = is_function ? node->field.argument : &node->field;
+        const struct sf_field *field = sf_field_without_function(&node->field);
         inputs->has_path |= sf_field_is_path(field);
         inputs->has_other |= !sf_field_is_path(field);
         if (field->source == SF_SOURCE_PROPERTY && !node->any &&
