@@ -81,6 +81,10 @@ static inline struct sf_number sf_number_digits(struct sf_text digits, bool is_n
  * `text`. */
 struct sf_number sf_number_parse(struct sf_text text);
 
+static inline bool sf_text_is_number(struct sf_text text) {
+    return sf_number_parse(text).kind != SF_NUMBER_NONE;
+}
+
 /* The length of the longest unsigned number at the start of `text`; 0: there is none. */
 size_t sf_number_scan(struct sf_text text, bool *is_integer_out);
 

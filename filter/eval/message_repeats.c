@@ -13,8 +13,7 @@ static size_t count_before(struct sf_message *message, const uint8_t *sorted, si
     for (size_t high = n; low < high;) {
         const size_t middle = (low + high) / 2;
         const struct sf_text other = sf_message_text(message, message->n_slots + sorted[middle]);
-        if (other.bytes < text.bytes ||
-            (other.bytes == text.bytes && memcmp(other.data, text.data, text.bytes) < 0)) {
+        if (sf_text_compare(other, text) < 0) {
             low = middle + 1;
         } else {
             high = middle;

@@ -35,15 +35,11 @@ static bool has_open_bracket(struct sf_text text) {
     return depth > 0;
 }
 
-static bool is_capital(char c) {
-    return c >= 'A' && c <= 'Z';
-}
-
 /* Whether words are one name, as in Received At or Central European Time, and not a topic and a payload. */
 static bool is_a_name(struct sf_text words) {
     const size_t second = first_word(words).bytes + 1;
-    return second < words.bytes && is_capital(words.data[0]) && is_capital(words.data[second]) &&
-           !begins_with_levels(words);
+    return second < words.bytes && sf_is_capital(words.data[0]) &&
+           sf_is_capital(words.data[second]) && !begins_with_levels(words);
 }
 
 static bool has_given_separator(struct sf_text text, const struct log_options *options) {
@@ -66,8 +62,7 @@ bool log_fit_is_surely_a_message(struct sf_text line) {
         return false; /* a spreadsheet has filled the row of a caption */
     }
     return log_prefix_read(line).bytes > 0 || sf_text_has(first_word(line), '/') ||
-           sf_text_has(line, '{') || sf_text_starts_with(line, "[") ||
-           sf_number_parse(line).kind != SF_NUMBER_NONE;
+           sf_text_has(line, '{') || sf_text_starts_with(line, "[") || sf_text_is_number(line);
 }
 
 /* Whether a first cell with a space is a title all the same: Received At, created at, or time (s). */
@@ -139,8 +134,9 @@ static bool is_topic_and_payload(struct sf_text text) {
     const struct sf_text word = first_word(text);
     const bool is_half_of_day = sf_text_is_word(word, "am") || sf_text_is_word(word, "a.") ||
                                 sf_text_is_word(word, "pm") || sf_text_is_word(word, "p.");
-    const bool is_zone = text.data[0] == '(' || is_a_name(text) ||
-                         (word.bytes > 1 && is_capital(text.data[0]) && is_capital(text.data[1]));
+    const bool is_zone =
+        text.data[0] == '(' || is_a_name(text) ||
+        (word.bytes > 1 && sf_is_capital(text.data[0]) && sf_is_capital(text.data[1]));
     return word.bytes < text.bytes && (begins_with_levels(text) || (!is_half_of_day && !is_zone));
 }
 
