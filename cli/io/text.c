@@ -94,14 +94,10 @@ static size_t column_of(const char *text, size_t bytes, size_t offset, bool afte
     size_t column = 0;
     for (size_t at = 0; at < bytes;) {
         struct sf_glyph glyph = sf_glyph_at(text + at, bytes - at);
-        bool holds = offset < at + glyph.bytes;
-        if (holds && !after) {
+        if (offset < (after ? at : at + glyph.bytes)) {
             break;
         }
         column += columns_of(&glyph);
-        if (holds) {
-            break;
-        }
         at += glyph.bytes;
     }
     return column;
@@ -125,12 +121,6 @@ static size_t print_window(FILE *out, const char *text, size_t bytes, size_t lef
     return first;
 }
 
-static void print_repeated(FILE *out, char c, size_t times) {
-    for (size_t i = 0; i < times; i++) {
-        fputc(c, out);
-    }
-}
-
 void text_print_spot(FILE *out, const char *text, size_t bytes, size_t offset, size_t length) {
     size_t from = column_of(text, bytes, offset, false);
     size_t to = length > 0 ? column_of(text, bytes, offset + length - 1, true) : from + 1;
@@ -142,15 +132,14 @@ void text_print_spot(FILE *out, const char *text, size_t bytes, size_t offset, s
         left = left + WINDOW_COLUMNS > total ? total - WINDOW_COLUMNS : left;
         right = left + WINDOW_COLUMNS;
     }
-    print_repeated(out, ' ', INDENT_COLUMNS);
-    fputs(left > 0 ? ellipsis : "", out);
+    const char *cut = left > 0 ? ellipsis : "";
+    fprintf(out, "%*s%s", INDENT_COLUMNS, "", cut);
     size_t first = print_window(out, text, bytes, left, right);
-    fputs(right < total ? ellipsis : "", out);
-    fputc('\n', out);
+    fprintf(out, "%s\n", right < total ? ellipsis : "");
 
-    print_repeated(out, ' ', INDENT_COLUMNS + (left > 0 ? strlen(ellipsis) : 0) + (from - first));
-    fputc('^', out);
-    to = to > right ? right : to;
-    print_repeated(out, '~', to > from + 1 ? to - from - 1 : 0);
+    fprintf(out, "%*s^", (int)(INDENT_COLUMNS + strlen(cut) + from - first), "");
+    for (size_t column = from + 1; column < to && column < right; column++) {
+        fputc('~', out);
+    }
     fputc('\n', out);
 }
