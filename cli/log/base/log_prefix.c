@@ -24,7 +24,7 @@ static bool is_dash_a_topic(struct sf_text line, size_t at) {
         return false;
     }
     const struct sf_text rest = sf_text_trim(sf_text_from(line, end));
-    if (sf_text_starts_with(rest, "{") || sf_text_starts_with(rest, "[")) {
+    if (log_begins_json(rest)) {
         return !sf_text_starts_with(rest, "{\"tst\":\"");
     }
     return !sf_text_has(rest, ' ') && !sf_text_has(rest, '\t');
@@ -83,7 +83,7 @@ static bool is_like_a_time(struct sf_text topic) {
 bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload) {
     const char *slash = memchr(topic.data, '/', topic.bytes);
     const struct sf_text start = sf_text_trim(payload);
-    const bool is_json = sf_text_starts_with(start, "{") || sf_text_starts_with(start, "[");
+    const bool is_json = log_begins_json(start);
     const bool has_word_in_front = slash && memchr(topic.data, ' ', (size_t)(slash - topic.data));
     const bool is_dash = sf_text_is_word(sf_text_trim(topic), "-");
     const bool has_punctuation = sf_text_has(topic, '\t') || sf_text_has(topic, ';') ||

@@ -27,4 +27,9 @@ bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload);
 /* What seems to stand between the topic and the payload in `text`, such as " : ". NULL: only a space. */
 const char *log_prefix_guess_separator(struct sf_text text);
 
+/* Whether a text begins like a JSON object or array. */
+static inline bool log_begins_json(struct sf_text text) {
+    return sf_text_starts_with(text, "{") || sf_text_starts_with(text, "[");
+}
+
 #endif

@@ -21,10 +21,6 @@ static bool begins_with_levels(struct sf_text text) {
     return sf_text_has(first_word(text), '/') && !sf_is_digit(text.data[0]);
 }
 
-static bool begins_json(struct sf_text text) {
-    return sf_text_starts_with(text, "{") || sf_text_starts_with(text, "[");
-}
-
 /* Whether a separator has cut JSON apart, as in {"t":1 */
 static bool has_open_bracket(struct sf_text text) {
     ptrdiff_t depth = 0;
@@ -149,7 +145,8 @@ static enum log_fit fit_time(const struct log_header *header, struct sf_text row
                                  sf_number_parse(rest).kind == SF_NUMBER_INTEGER;
         const bool has_separator =
             sf_text_trim(prefix.separator).bytes > 0 || sf_text_has(prefix.separator, '\t');
-        if ((has_separator && !is_fraction) || is_topic_and_payload(rest) || begins_json(rest)) {
+        if ((has_separator && !is_fraction) || is_topic_and_payload(rest) ||
+            log_begins_json(rest)) {
             return FIT_FOREIGN;
         }
     }
@@ -223,7 +220,7 @@ static enum log_fit fit_start(const struct log_header *header, struct sf_text ro
 /* The payload follows a time, but may begin with a topic that the header lacks: 08:00:00,a/b,5. */
 static enum log_fit fit_only_payload(const struct log_header *header, struct sf_text payload) {
     const bool has_more = first_word(payload).bytes < payload.bytes;
-    if (!has_more || begins_json(payload)) {
+    if (!has_more || log_begins_json(payload)) {
         return FIT_ROW;
     }
     if (header->rank == HEADER_CERTAIN) {
