@@ -57,14 +57,6 @@ static bool find_generation(const struct state *state, const char *place, unsign
     return find_kept(place, former) && has_generation(former, generation);
 }
 
-/* A copy of a database, such as a backup, can start beside its original. Never pass our own file: that ends our lock. */
-static bool is_of_running_broker(const char *place) {
-    struct state_lock lock = {0};
-    const int failure = state_lock_take(&lock, place);
-    state_lock_release(&lock);
-    return failure == EAGAIN;
-}
-
 /* Find a former file that has lost filters, or any if the state file `is_missing`. */
 static bool find_former(const struct store *store, const struct mark_files *saved, bool is_missing,
                         char former[PATH_MAX]) {
@@ -73,9 +65,10 @@ static bool find_former(const struct store *store, const struct mark_files *save
         (is_missing || has_lost_filters(store, former))) {
         return true;
     }
+    /* A copy of a database, such as a backup, can start beside its original, which still has the lock. */
     const char *place = saved->state_file;
     return place[0] != '\0' && find_generation(state, place, saved->generation, former) &&
-           (is_missing || has_lost_filters(store, former)) && !is_of_running_broker(place);
+           (is_missing || has_lost_filters(store, former)) && state_lock_try(place) != EAGAIN;
 }
 
 static void write_lacking(char error[STATE_FILE_ERROR_BYTES], const char *path, const char *former) {

@@ -23,6 +23,10 @@ struct state_lock {
  * lock, EINVAL if `path` is not a regular file, or another value of errno. */
 int state_lock_take(struct state_lock *lock, const char *path) __attribute__((warn_unused_result));
 
+/* Take the lock and release it again. Returns what state_lock_take does. Never pass a file that this process has
+ * locked: that would end its lock. */
+int state_lock_try(const char *path) __attribute__((warn_unused_result));
+
 /* Release the lock and remove its file. A zeroed lock is allowed. */
 void state_lock_release(struct state_lock *lock);
 
