@@ -185,7 +185,7 @@ static void test_opening_without_memory(void) {
         long before = memory.n_living;
         memory_arm_one(n);
         world.file = state_file_open(world.path, &world.subscriptions);
-        state_file_start(world.file, NULL);
+        state_file_start(world.file, 0, NULL);
         bool failed = memory_disarm();
         CHECK(failed == (world.file == NULL || state_file_error(world.file) == ENOMEM),
               "allocation %zu", n);
@@ -207,7 +207,7 @@ static void test_opening_where_it_cannot_be_written(void) {
     world_set("c", "t", "a=1", 0, 0);
     world_remove_folder();
     world.file = state_file_open(world.path, &world.subscriptions);
-    state_file_start(world.file, NULL);
+    state_file_start(world.file, 0, NULL);
     REQUIRE(world.file != NULL, "memory");
     CHECK(state_file_error(world.file) == ENOENT, "%d", state_file_error(world.file));
     CHECK(world_tick() == STATE_FILE_FAILING, "told");

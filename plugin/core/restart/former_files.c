@@ -148,8 +148,7 @@ void former_files_start_anew(const struct restore *restore, struct state_source 
         state->generation = state_file_read_generation(kept) + 1;
         state_file_mention_client(state->file, STATE_FILE_INTERIM);
     }
-    state_file_set_generation(state->file, state->generation);
-    state_file_start(state->file, source);
+    state_file_start(state->file, state->generation, source);
     if (restore->conf->database.is_sqlite) { /* it saves every lasting session, and there is no mark to name one */
         state_file_mention_client(state->file, "");
     }
