@@ -13,8 +13,11 @@
 
 #include <utlist.h>
 
-#define BLANKS    " \t\r\n\f\v"
-#define ANONYMOUS "\x01" /* no user name has a control character */
+#define BLANKS " \t\r\n\f\v"
+
+/* No user can have these names, because of the control character. */
+#define ANONYMOUS "\x01"
+#define PATTERNS  "\x02"
 
 enum { MAX_UNINDEXED_LINES = 8 };
 
@@ -24,10 +27,11 @@ enum access { ACCESS_UNDECIDED, ACCESS_GRANTED, ACCESS_DENIED };
 struct line {
     const char *topic_filter; /* in acl.text */
     enum access access;
+    bool is_pattern;
     struct line *next; /* utlist */
 };
 
-/* The `topic` lines of one user name. */
+/* The `topic` lines of one user name, or all `pattern` lines. */
 struct rights {
     struct line *lines;
     size_t n_lines;
@@ -41,7 +45,6 @@ static struct {
     char *path; /* of the start; empty: none */
     char *text; /* the whole file, cut into words */
     struct rights *by_user;
-    struct line *patterns;
     bool has_id_pattern; /* with %c, for topics that do not begin with $ */
 } acl;
 
@@ -119,19 +122,15 @@ static bool add_line(const char *user, char *rest, bool is_pattern) {
     if (strcmp(access, "write") == 0) {
         return true;
     }
-    struct rights *rights = is_pattern ? NULL : get_rights(user);
-    struct line *line = is_pattern || rights != NULL ? malloc(sizeof *line) : NULL;
+    acl.has_id_pattern |= is_pattern && topic_filter[0] != '$' && strstr(topic_filter, "%c") != NULL;
+    struct rights *rights = get_rights(is_pattern ? PATTERNS : user);
+    struct line *line = rights == NULL ? NULL : malloc(sizeof *line);
     if (line == NULL) {
         return false;
     }
-    *line = (struct line){topic_filter, strcmp(access, "deny") == 0 ? ACCESS_DENIED : ACCESS_GRANTED, NULL};
-    if (is_pattern) {
-        LL_PREPEND(acl.patterns, line);
-        acl.has_id_pattern |= topic_filter[0] != '$' && strstr(topic_filter, "%c") != NULL;
-    } else {
-        LL_PREPEND(rights->lines, line);
-        rights->n_lines++;
-    }
+    *line = (struct line){topic_filter, strcmp(access, "deny") == 0 ? ACCESS_DENIED : ACCESS_GRANTED, is_pattern, NULL};
+    LL_PREPEND(rights->lines, line);
+    rights->n_lines++;
     return true;
 }
 
@@ -166,24 +165,18 @@ static bool read_lines(void) {
     return is_whole && (is_empty || add_lines(acl.text));
 }
 
-static void free_lines(struct line *lines) {
-    struct line *line, *next;
-    LL_FOREACH_SAFE(lines, line, next) {
-        free(line);
-    }
-}
-
 static void forget_lines(void) {
     struct rights *rights = acl.by_user;
     HASH_CLEAR(hh, acl.by_user);
     for (struct rights *next; rights != NULL; rights = next) {
         next = rights->hh.next;
         topic_tree_free(rights->index);
-        free_lines(rights->lines);
+        struct line *line, *next_line;
+        LL_FOREACH_SAFE(rights->lines, line, next_line) {
+            free(line);
+        }
         free(rights);
     }
-    free_lines(acl.patterns);
-    acl.patterns = NULL;
     acl.has_id_pattern = false;
     free(acl.text);
     acl.text = NULL;
@@ -206,8 +199,8 @@ void acl_file_forget(void) {
 
 struct question {
     const char *topic;
-    const char *user;   /* NULL: anonymous */
-    const char *id;     /* NULL: the lines are not patterns */
+    const char *user; /* NULL: anonymous */
+    const char *id;
     enum access access; /* so far */
 };
 
@@ -215,19 +208,13 @@ static void match_line(void *question, void *value) {
     struct question *q = question;
     const struct line *line = value;
     bool matches = false;
-    if (q->id == NULL) {
+    if (!line->is_pattern) {
         (void)mosquitto_topic_matches_sub(line->topic_filter, q->topic, &matches);
     } else if (q->user != NULL || strstr(line->topic_filter, "%u") == NULL) {
         (void)mosquitto_topic_matches_sub_with_pattern(line->topic_filter, q->topic, q->id, q->user, &matches);
     }
     if (matches && line->access > q->access) {
         q->access = line->access;
-    }
-}
-
-static void match_lines(struct question *question, struct line *lines) {
-    for (struct line *line = lines; line != NULL; line = line->next) {
-        match_line(question, line);
     }
 }
 
@@ -243,14 +230,21 @@ static struct topic_tree *new_index(struct line *lines) {
     return index;
 }
 
-static void match_rights(struct question *question, struct rights *rights) {
-    if (rights->index == NULL && rights->n_lines > MAX_UNINDEXED_LINES) {
+/* Patterns get no index, because the tree knows no %c and %u. */
+static void match_lines(struct question *question, const char *user) {
+    struct rights *rights = find_rights(user);
+    if (rights == NULL) {
+        return;
+    }
+    if (rights->index == NULL && rights->n_lines > MAX_UNINDEXED_LINES && !rights->lines->is_pattern) {
         rights->index = new_index(rights->lines);
     }
     if (rights->index != NULL) {
         topic_tree_visit_covering(rights->index, question->topic, match_line, question);
-    } else {
-        match_lines(question, rights->lines);
+        return;
+    }
+    for (struct line *line = rights->lines; line != NULL; line = line->next) {
+        match_line(question, line);
     }
 }
 
@@ -261,14 +255,11 @@ static bool has_wildcard(const char *name) {
 
 /* Patterns count only if none of the user's own lines matches. */
 bool acl_file_hides(const struct mosquitto *client, const char *topic) {
-    struct question question = {.topic = topic, .user = mosquitto_client_username(client)};
-    struct rights *rights = find_rights(question.user == NULL ? ANONYMOUS : question.user);
-    if (rights != NULL) {
-        match_rights(&question, rights);
-    }
-    question.id = mosquitto_client_id(client);
+    struct question question = {topic, mosquitto_client_username(client), mosquitto_client_id(client),
+                                ACCESS_UNDECIDED};
+    match_lines(&question, question.user == NULL ? ANONYMOUS : question.user);
     if (question.access == ACCESS_UNDECIDED && !has_wildcard(question.id) && !has_wildcard(question.user)) {
-        match_lines(&question, acl.patterns);
+        match_lines(&question, PATTERNS);
     }
     return question.access != ACCESS_GRANTED;
 }
