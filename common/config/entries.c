@@ -96,12 +96,12 @@ static bool is_member(const struct entry_reader *reader, const char *key) {
 }
 
 static bool refuse_member(const struct entry_reader *reader, const char *key) {
-    char known[100], shown[LOG_TEXT_BYTES];
+    char known[100];
     size_t used = 0;
     for (size_t i = 0; used < sizeof known && strcmp(reader->members[i], "comment") != 0; i++) {
         used += (size_t)snprintf(known + used, sizeof known - used, "%s%s", i == 0 ? "" : ", ", reader->members[i]);
     }
-    return entry_refuse(reader, "\"%s\" is not %s or comment", log_text(shown, key), known);
+    return entry_refuse(reader, "\"%s\" is not %s or comment", log_text(key).text, known);
 }
 
 json_t *entry_begin(struct entry_reader *reader) {
