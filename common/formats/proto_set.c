@@ -138,15 +138,6 @@ static bool is_text(struct sf_text file) {
 
 /* ---- names ---- */
 
-/* Remove the first part of a name, and the dot after it. */
-static struct sf_text take_part(struct sf_text *name) {
-    const struct sf_text part = pb_take(name, sf_text_before(*name, '.').bytes);
-    if (name->bytes > 0) {
-        pb_take(name, 1);
-    }
-    return part;
-}
-
 /* Returns its id, unless there is a fault. */
 static uint32_t add_part(struct proto_set *set, uint32_t scope, struct sf_text part, struct fault *fault) {
     uint32_t id = SF_NO_ID;
@@ -209,7 +200,7 @@ static void declare_file(struct proto_set *set, struct sf_text descriptor, struc
     };
     struct sf_text package = descriptor_get(descriptor, FILE_PACKAGE, fault).content;
     while (package.bytes > 0 && !fault->is_set) {
-        file.id = add_part(set, file.id, take_part(&package), fault);
+        file.id = add_part(set, file.id, sf_text_take_until(&package, '.'), fault);
     }
     declare_inner(set, file, 0, fault);
 }
@@ -262,7 +253,7 @@ void proto_set_free(struct proto_set *set) {
 const struct proto_declaration *proto_set_find(const struct proto_set *set, struct sf_text name) {
     uint32_t id = SF_NO_ID;
     do {
-        id = sf_intern_find_in(&set->names, id, take_part(&name));
+        id = sf_intern_find_in(&set->names, id, sf_text_take_until(&name, '.'));
     } while (id != SF_NO_ID && name.bytes > 0);
     return id == SF_NO_ID ? NULL : sf_intern_at(&set->names, id)->owner;
 }
