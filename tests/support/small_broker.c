@@ -236,12 +236,17 @@ int mosquitto_persist_client_delete(const char *id) {
     return MOSQ_ERR_SUCCESS;
 }
 
-/* The plugin needs these to load. This broker restores no messages, and has no wills for hidden sessions. */
 int mosquitto_persist_client_update(struct mosquitto_client *data) {
+    struct mosquitto *client = mosquitto_client(data->clientid);
+    if (client != NULL && data->username != NULL) {
+        snprintf(client->updated_username, sizeof client->updated_username, "%s", data->username);
+        client->username = client->updated_username;
+    }
     mosquitto_free(data->username);
     return MOSQ_ERR_SUCCESS;
 }
 
+/* The plugin needs these to load. This broker restores no messages, and has no wills for hidden sessions. */
 int mosquitto_persist_base_msg_add(struct mosquitto_base_msg *message) {
     mosquitto_free(message->topic);
     mosquitto_free(message->payload);

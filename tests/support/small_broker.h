@@ -24,7 +24,8 @@ struct mosquitto {
     bool clean_start;
     bool is_kept; /* the session outlives the connection */
     bool is_connected;
-    const char *username; /* borrowed, to be set by the test; NULL: anonymous */
+    const char *username;       /* borrowed, to be set by the test; NULL: anonymous */
+    char updated_username[512]; /* from mosquitto_persist_client_update */
     const struct mosquitto_evt_acl_check *will; /* borrowed, to be set by the test; NULL: none */
     struct leaf **leaves;                       /* n_places; NULL where one was removed */
     int n_places;
