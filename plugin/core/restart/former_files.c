@@ -3,7 +3,6 @@
 
 #include "common/util/write_file.h"
 #include "plugin/core/broker/log.h"
-#include "plugin/core/model/subscription_text.h"
 #include "plugin/core/state/state_place.h"
 
 #include <errno.h>
