@@ -7,7 +7,7 @@
  * time. It begins at 1, and adapts to the client.
  *
  * A *review* is retry.c's regular look at a client with handed copies. This module knows no broker and no clock, and
- * only it writes the struct, apart from is_congested, which confirm.c sets.
+ * only it writes the struct.
  */
 #ifndef PLUGIN_FLOW_H
 #define PLUGIN_FLOW_H
@@ -46,6 +46,8 @@ void flow_reset_backoff(struct flow *flow);
 
 /* Begin the time until the next retry anew. Call this when a probe has shown that access control allows a copy. */
 void flow_probe_allowed(struct flow *flow, uint64_t now_ms);
+
+void flow_set_congested(struct flow *flow, bool is_congested);
 
 enum flow_state {
     FLOW_WAIT,    /* it is too early for a retry */
