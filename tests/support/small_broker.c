@@ -259,6 +259,7 @@ int mosquitto_persist_base_msg_add(struct mosquitto_base_msg *message) {
     int function {                                                                                 \
         return MOSQ_ERR_NOT_SUPPORTED;                                                             \
     }
+/* NOLINTBEGIN(misc-unused-parameters) */
 REFUSED(mosquitto_persist_base_msg_delete(uint64_t id))
 REFUSED(mosquitto_persist_client_msg_add(struct mosquitto_client_msg *copy))
 REFUSED(mosquitto_persist_client_msg_clear(struct mosquitto_client_msg *copy))
@@ -266,6 +267,7 @@ REFUSED(mosquitto_persist_client_msg_delete(struct mosquitto_client_msg *copy))
 REFUSED(mosquitto_persist_retain_msg_set(const char *topic, uint64_t id))
 REFUSED(mosquitto_client_will_set(const char *id, const char *topic, int bytes, const void *payload,
                                   int qos, bool retain, mosquitto_property *properties))
+/* NOLINTEND(misc-unused-parameters) */
 #pragma GCC diagnostic pop
 
 /* A new connection takes over what the old one leaves (F17). */
