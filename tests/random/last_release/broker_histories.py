@@ -147,6 +147,19 @@ UNAVAILABLE = History(
     ],
 )
 
+# Nor is a topic often deleted twice while a client is away.
+TWO_DELETIONS = History(
+    PLAIN,
+    [
+        ('subscribe', 'c', ['$share/g/t?changed']),
+        ('leave', 'c'),
+        ('publish', 't', b'', 0, True),
+        ('publish', 't', b'', 0, True),
+        ('publish', 't', b'1', 0, True),
+        ('connect', 'c'),
+    ],
+)
+
 
 def two_members(one: str, two: str) -> History:
     """Two jobs for two members of one share name."""
@@ -176,6 +189,7 @@ CORRELATION = History(PLAIN, [('subscribe', 'c', ['t?$correlation_data=a'])], 'a
 RARE = [
     TWO_RESTARTS,
     UNAVAILABLE,
+    TWO_DELETIONS,
     GROUP_RESTART,
     REORDERED,
     two_members('sql:.a IN (1, 3) OR .b = 1', 'sql:.b = 1 OR .a IN (3, 1)'),

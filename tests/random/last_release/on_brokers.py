@@ -238,6 +238,13 @@ def describe_results(before: list[Event], after: list[Event]) -> list[str]:
     ]
 
 
+def is_repeated_deletion(event: Event, steps: list[Step]) -> bool:
+    if not event.topic or event.text:
+        return False
+    published = [step for step in steps if step[0] == 'publish'][: int(dict(event.properties)[b'n'])]
+    return [step[2] for step in published if step[1] == event.topic][-2:] == [b'', b'']
+
+
 class History(NamedTuple):
     setting: Setting
     steps: list[Step]
@@ -279,8 +286,7 @@ class History(NamedTuple):
                 return AS_WITHOUT_RESTART
             if loses_nothing and {event.topic for event in after - before} <= {event.topic for event in undisturbed}:
                 return AGAIN_AFTER_RESTART
-        on_topic = [step for step in steps if step[:2] == ('publish', *steps[-1][1:2])]
-        if steps[-1][0] == 'publish' and [step[2] for step in on_topic[-2:]] == [b'', b'']:
+        if before - after and all(is_repeated_deletion(event, steps) for event in before - after):
             return REPEATED_DELETION
         return self.name or str(steps[-1][0])
 
