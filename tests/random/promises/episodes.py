@@ -43,6 +43,7 @@ class Reading:
         self.questions: list[Question] = []
         self.episodes: list[Episode] = []
         self.seen_at: Counter[int] = Counter()
+        self.n_deletions = 0
         self.forget()
         starts = stream.during(0, NEVER, *STARTS)
         for self.place, offer in enumerate(stream.offers):
@@ -72,7 +73,8 @@ class Reading:
         if stands and not self.job.truth(offer.message) or self.job.kind == 'silent' and self.knows_episode:
             return False
         denial = self.stream.during(offer.time, offer.time, Fault.DENIED)
-        return bool(denial) and self.ask('is the hidden topic unknown?', denial[-1].start + len(self.episodes))
+        since = len(self.episodes) + self.n_deletions  # a deletion makes a known topic unknown
+        return bool(denial) and self.ask('is the hidden topic unknown?', denial[-1].start + since)
 
     def may_have_forgotten(self, now: int) -> bool:
         first = self.episodes[-1].offers[0]
@@ -160,6 +162,7 @@ class Reading:
     def truth(self, offer: Offer) -> bool | None:
         m = offer.message
         if m.is_empty:
+            self.n_deletions += 1
             self.forget()
             return False
         truth = self.complete(offer, self.job.comparisons(m)) if self.job.comparisons else self.job.truth(m)
