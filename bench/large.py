@@ -23,7 +23,7 @@ from pathlib import Path
 from lib.rig import Client, CountedMosquitto, Mosquitto, compact, prepare, prepare_counting, publication
 
 SIZE = 1_999_000
-CROWD, WORST, GROWTH, ALTERNATING = 10, 45, 15, 5
+CROWD, WORST, BESIDE_GET, GROWTH, ALTERNATING = 10, 45, 60, 15, 5
 Payload = Callable[[int], bytes]  # of about this size
 
 
@@ -77,7 +77,7 @@ LOADS = {
     'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
     'letters': Load(NESTED, nested("sql:LOWER({}) = 'x'", 30) + nested("sql:UPPER({}) CONTAINS 'x'", 16)),
     'zeros': Load(string('0', tail='1' * 30), each(('.a<' + '2' * 27 + '{}&') * 100 + '.x=1', 90)),
-    'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), has_get=True),
+    'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), BESIDE_GET, has_get=True),
     'digests': Load(DIGITS, each('silent:1h&changed&except:.x{}')),
 }
 
