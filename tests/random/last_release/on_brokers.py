@@ -245,6 +245,19 @@ def is_repeated_deletion(event: Event, steps: list[Step]) -> bool:
     return [step[2] for step in published if step[1] == event.topic][-2:] == [b'', b'']
 
 
+def lacks_only_repeated_deletions(before: set[Event], after: set[Event], steps: list[Step]) -> bool:
+    """A client that returns must get the first deletion in their place."""
+    missing = before - after
+    topics = {event.topic for event in missing}
+    deletions = {event for event in after if event.topic in topics and not event.text}
+    return (
+        bool(missing)
+        and all(is_repeated_deletion(event, steps) for event in missing)
+        and after - before <= deletions
+        and (steps[-1][0] == 'publish' or topics == {event.topic for event in deletions})
+    )
+
+
 class History(NamedTuple):
     setting: Setting
     steps: list[Step]
@@ -286,7 +299,7 @@ class History(NamedTuple):
                 return AS_WITHOUT_RESTART
             if loses_nothing and {event.topic for event in after - before} <= {event.topic for event in undisturbed}:
                 return AGAIN_AFTER_RESTART
-        if before - after and all(is_repeated_deletion(event, steps) for event in before - after):
+        if lacks_only_repeated_deletions(before, after, steps):
             return REPEATED_DELETION
         return self.name or str(steps[-1][0])
 
