@@ -147,7 +147,7 @@ UNAVAILABLE = History(
     ],
 )
 
-# Nor is a topic often deleted twice while a client is away.
+# Nor is a topic often deleted twice, with a client away for one deletion or both.
 TWO_DELETIONS = History(
     PLAIN,
     [
@@ -156,6 +156,16 @@ TWO_DELETIONS = History(
         ('publish', 't', b'', 0, True),
         ('publish', 't', b'', 0, True),
         ('publish', 't', b'1', 0, True),
+        ('connect', 'c'),
+    ],
+)
+SECOND_DELETION = History(
+    PLAIN,
+    [
+        ('subscribe', 'c', ['t?changed']),
+        ('publish', 't', b'', 1, True),
+        ('leave', 'c'),
+        ('publish', 't', b'', 1, True),
         ('connect', 'c'),
     ],
 )
@@ -190,6 +200,7 @@ RARE = [
     TWO_RESTARTS,
     UNAVAILABLE,
     TWO_DELETIONS,
+    SECOND_DELETION,
     GROUP_RESTART,
     REORDERED,
     two_members('sql:.a IN (1, 3) OR .b = 1', 'sql:.b = 1 OR .a IN (3, 1)'),

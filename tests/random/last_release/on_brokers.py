@@ -238,24 +238,25 @@ def describe_results(before: list[Event], after: list[Event]) -> list[str]:
     ]
 
 
-def is_repeated_deletion(event: Event, steps: list[Step]) -> bool:
-    if not event.topic or event.text:
-        return False
-    published = [step for step in steps if step[0] == 'publish'][: int(dict(event.properties)[b'n'])]
-    return [step[2] for step in published if step[1] == event.topic][-2:] == [b'', b'']
+def number_of(event: Event) -> int:
+    """Which published message this is, from 1 on. 0: it is none of them."""
+    return int(dict(event.properties).get(b'n', 0))
 
 
-def lacks_only_repeated_deletions(before: set[Event], after: set[Event], steps: list[Step]) -> bool:
-    """A client that returns must get the first deletion in their place."""
-    missing = before - after
-    topics = {event.topic for event in missing}
-    deletions = {event for event in after if event.topic in topics and not event.text}
-    return (
-        bool(missing)
-        and all(is_repeated_deletion(event, steps) for event in missing)
-        and after - before <= deletions
-        and (steps[-1][0] == 'publish' or topics == {event.topic for event in deletions})
-    )
+def first_deletion(event: Event, steps: list[Step]) -> int | None:
+    """The number of the deletion that an event repeats. None: it is not a repeated deletion."""
+    published = [step for step in steps if step[0] == 'publish'][: number_of(event)]
+    on_topic = [(n, step[2]) for n, step in enumerate(published, 1) if step[1] == event.topic]
+    run = [n for n, _ in takewhile(lambda message: message[1] == b'', reversed(on_topic))]
+    return run[-1] if len(run) > 1 and not event.text else None
+
+
+def lacks_only_repeated_deletions(
+    before: set[Event], after: set[Event], earlier: set[Event], steps: list[Step]
+) -> bool:
+    """The client must get the first deletion in their place, unless it got that earlier."""
+    firsts = {first_deletion(event, steps) for event in before - after}
+    return bool(firsts) and set(map(number_of, after - before)) <= firsts <= set(map(number_of, after | earlier))
 
 
 class History(NamedTuple):
@@ -286,7 +287,9 @@ class History(NamedTuple):
         ]
         return [f'{" ".join(map(str, step)):.150}' for step in steps[-12:]]
 
-    def situation(self, old: Build, client: str, last: int, before: set[Event], after: set[Event]) -> str:
+    def situation(
+        self, old: Build, client: str, last: int, before: set[Event], after: set[Event], earlier: set[Event]
+    ) -> str:
         """After a restart, this says what the old build delivers if it is never restarted."""
         steps = self.steps[: last + 1]
         if ('restart',) in steps and before != after:
@@ -299,7 +302,7 @@ class History(NamedTuple):
                 return AS_WITHOUT_RESTART
             if loses_nothing and {event.topic for event in after - before} <= {event.topic for event in undisturbed}:
                 return AGAIN_AFTER_RESTART
-        if lacks_only_repeated_deletions(before, after, steps):
+        if lacks_only_repeated_deletions(before, after, earlier, steps):
             return REPEATED_DELETION
         return self.name or str(steps[-1][0])
 
@@ -329,5 +332,6 @@ class History(NamedTuple):
                             )
                         continue
                     done.add(client)
-                    situation = self.situation(old, client, i, set(before[client]), set(after[client]))
+                    earlier = {event for events in played[1][:i] for event in events[client]}
+                    situation = self.situation(old, client, i, set(before[client]), set(after[client]), earlier)
                     yield Difference(self.setting.name, self.first_subscription(client), situation, effect, details)
