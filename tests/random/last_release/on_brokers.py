@@ -255,8 +255,9 @@ def lacks_only_repeated_deletions(
     before: set[Event], after: set[Event], earlier: set[Event], steps: list[Step]
 ) -> bool:
     """The client must get the first deletion in their place, unless it got that earlier."""
-    firsts = {first_deletion(event, steps) for event in before - after}
-    return bool(firsts) and set(map(number_of, after - before)) <= firsts <= set(map(number_of, after | earlier))
+    firsts = {(event.topic, '', first_deletion(event, steps)) for event in before - after}
+    new, got = ({(e.topic, e.text, number_of(e)) for e in events} for events in (after - before, after | earlier))
+    return bool(firsts) and new <= firsts <= got
 
 
 class History(NamedTuple):
