@@ -254,7 +254,7 @@ def first_deletion(event: Event, steps: list[Step]) -> int | None:
 def lacks_only_repeated_deletions(
     before: set[Event], after: set[Event], earlier: set[Event], steps: list[Step]
 ) -> bool:
-    """The client must get the first deletion in their place, unless it got that earlier."""
+    """The client must get the first deletion instead of the repeats, or have it already."""
     firsts = {(event.topic, '', first_deletion(event, steps)) for event in before - after}
     new, got = ({(e.topic, e.text, number_of(e)) for e in events} for events in (after - before, after | earlier))
     return bool(firsts) and new <= firsts <= got
