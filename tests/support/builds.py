@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Builds the plugin and the tool of a commit, and keeps them in .deps/commits."""
 
+import fcntl
 import os
 import re
 import shutil
@@ -70,18 +71,18 @@ def compile_into(folder: Path, commit: str) -> None:
             '-Dexamples=false',
         )
         run('ninja', '-C', source / 'build', *TARGETS)
-        folder.mkdir(parents=True, exist_ok=True)
         for target in TARGETS:  # a file appears whole, even if this is interrupted
-            Path(shutil.copy(source / 'build' / target, folder / f'new-{os.getpid()}')).rename(
-                folder / Path(target).name
-            )
+            Path(shutil.copy(source / 'build' / target, folder / 'new')).rename(folder / Path(target).name)
 
 
 def build(commit: str) -> Build:
     folder = CACHE / resolve(commit)
     files = [folder / Path(target).name for target in TARGETS]
-    if not all(file.exists() for file in files):
-        compile_into(folder, folder.name)
+    folder.mkdir(parents=True, exist_ok=True)
+    with open(folder / 'lock', 'w') as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # tests that start together would each compile it
+        if not all(file.exists() for file in files):
+            compile_into(folder, folder.name)
     return Build(*map(str, files))
 
 
