@@ -13,6 +13,10 @@
 
 /* Whether they could be built; if not, the case is skipped. */
 static bool build_modules(void) {
+    static bool is_built; /* the script takes seconds even if it has nothing to do */
+    if (is_built) {
+        return true;
+    }
     if (system("command -v musl-gcc > /dev/null") != 0) {
         test_skip("musl-gcc is missing; Debian has it in musl-tools");
         return false;
@@ -26,6 +30,7 @@ static bool build_modules(void) {
     /* Meson's MALLOC_PERTURB_ would slow the compiler. */
     REQUIRE(system("MALLOC_PERTURB_=0 '" TEST_SOURCE_DIR "/scripts/portable' > /dev/null") == 0,
             "build the modules");
+    is_built = true;
     return true;
 }
 
