@@ -251,13 +251,16 @@ def first_deletion(event: Event, steps: list[Step]) -> int | None:
     return run[-1] if len(run) > 1 and not event.text else None
 
 
+def identities(events: set[Event]) -> set[tuple[str, str, int | None]]:
+    return {(event.topic, event.text, number_of(event)) for event in events}
+
+
 def lacks_only_repeated_deletions(
     before: set[Event], after: set[Event], earlier: set[Event], steps: list[Step]
 ) -> bool:
     """The client must get the first deletion instead of the repeats, or have it already."""
     firsts = {(event.topic, '', first_deletion(event, steps)) for event in before - after}
-    new, got = ({(e.topic, e.text, number_of(e)) for e in events} for events in (after - before, after | earlier))
-    return bool(firsts) and new <= firsts <= got
+    return bool(firsts) and identities(after - before) <= firsts <= identities(after | earlier)
 
 
 class History(NamedTuple):
