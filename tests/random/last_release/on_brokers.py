@@ -251,7 +251,7 @@ def first_deletion(event: Event, steps: list[Step]) -> int | None:
     return run[-1] if len(run) > 1 and not event.text else None
 
 
-def identities(events: set[Event]) -> set[tuple[str, str, int | None]]:
+def identities(events: set[Event]) -> set[tuple[str, str, int]]:
     return {(event.topic, event.text, number_of(event)) for event in events}
 
 
