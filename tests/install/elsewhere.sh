@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# A plain "meson setup" and "meson test" find a Mosquitto outside /usr through pkg-config alone.
+# "meson setup" and "meson test" find a Mosquitto outside /usr through pkg-config alone.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
 
@@ -13,7 +13,7 @@ fi
 # These tests need the broker, its headers, its clients, its plugins and its library.
 test_the_tests_build_and_pass() {
     unset MALLOC_PERTURB_ # meson sets it, and it slows the compiler
-    PKG_CONFIG_PATH=$home/lib/pkgconfig meson setup build "$root" --buildtype plain
+    PKG_CONFIG_PATH=$home/lib/pkgconfig meson setup build "$root" --buildtype plain -Dtests=true -Dexamples=true
     run_meson_tests plugin-message broker-harness install-examples examples
 }
 

@@ -69,7 +69,7 @@ cpu_family = '$cpu'
 cpu = '$cpu'
 endian = 'little'
 INI
-    meson setup build "$root" --cross-file machine.ini --werror -Dplugin=false -Dexamples=false -Dbench=false
+    meson setup build "$root" --cross-file machine.ini --werror -Dplugin=false -Dtests=true
     # Their short forms are long enough under qemu.
     unset TEST_LONG
     run_meson_tests "${names[@]}"

@@ -32,11 +32,11 @@ def run(folder, command, **variables):
     )
 
 
-def make_project(folder, *lines, options=()):
+def make_project(folder, *lines):
     shutil.copytree(ROOT / 'scripts', folder / 'scripts')
     (folder / 'scripts/setup').write_text('#!/bin/sh\n')
     (folder / 'meson.build').write_text('\n'.join(["project('planted')", *SETUPS, *lines]))
-    subprocess.run(['meson', 'setup', 'build', *options], cwd=folder, check=True)
+    subprocess.run(['meson', 'setup', 'build'], cwd=folder, check=True)
     return folder
 
 
@@ -100,12 +100,31 @@ def test_what_a_command_runs(complete, command, expected):
     assert passed_tests(complete, command) == expected
 
 
-def test_the_meson_commands_of_the_readme_run_the_tests_after_the_demo(tmp_path):
+@pytest.mark.parametrize('program', ['true', 'false'])
+def test_the_meson_commands_of_the_readme_run_the_tests_after_the_demo(tmp_path, program):
     """The demo leaves a folder build/ without tests."""
-    (tmp_path / 'meson_options.txt').write_text("option('tests', type: 'boolean', value: true)")
-    lines = f"run_target('config-lines', command: {PASSES})", "if get_option('tests')", f"test('quick', {PASSES})"
-    make_project(tmp_path, *lines, 'endif', options=['-Dtests=false'])
-    assert passed_tests(tmp_path, manual.example('readme-meson').replace('sudo ', '')) == {'quick'}
+    shutil.copy(ROOT / 'meson_options.txt', tmp_path)
+    ours = re.search(r"(?ms)^if get_option\('tests'\)$.*?^endif$", (ROOT / 'meson.build').read_text())[0]
+    make_project(
+        tmp_path,
+        "add_languages('c', native: false)",
+        "cc = meson.get_compiler('c')",
+        f"run_target('config-lines', command: {PASSES})",
+        ours.replace("subdir('tests')", f"test('quick', find_program('{program}'))"),
+    )
+    result = run(tmp_path, manual.example('readme-meson').replace('sudo ', ''))
+    assert re.search(r'(?m)^1/1 .*quick +(OK|FAIL) ', result.stdout), result.stdout
+    assert (result.returncode == 0) == (program == 'true')
+
+
+def test_meson_compiles_only_what_it_installs(tmp_path):
+    options = json.loads(Path('meson-info/intro-buildoptions.json').read_text())
+    value = {option['name']: option['value'] for option in options}
+    needed = [f'-Dmosquitto_prefix={value["mosquitto_prefix"]}', f'-Dplugin={json.dumps(value["plugin"])}']
+    subprocess.run(['meson', 'setup', tmp_path, ROOT, *needed], check=True)
+    targets = json.loads((tmp_path / 'meson-info/intro-targets.json').read_text())
+    others = [target for target in targets if not target['installed'] and target['type'] != 'run']
+    assert [t['name'] for t in others if t['type'] != 'static library' or f'{ROOT}/tests/' in t['defined_in']] == []
 
 
 @pytest.mark.parametrize('arguments', ['missing', 'quic.', '--long missing', '--sanitizers missing', '--extra'])
