@@ -8,6 +8,8 @@ healthy  a message that raises no alarm of becomes, while another device has one
 repeat   a message that changed holds back, beside the same file
 workers  a job for twenty workers with two filters. Each has its own login, with one line. The job matches both
          filters, or only one
+patterns a job for 500 workers with two filters and one login, beside 1 or 100 patterns with %c for other topics. Here
+         the baseline is the same acl_file without the patterns
 """
 
 import argparse
@@ -23,12 +25,20 @@ N_LINES = 1000
 N_MESSAGES = 200
 ONE_USER = 'user w0\n' + ''.join(f'topic read site/{i}/#\n' for i in range(N_LINES - 1)) + 'topic read t/#\n'
 WORKERS = ''.join(f'user w{i}\ntopic read t/#\n' for i in range(20))
+TEAM = [f'$share/w/t/%23?.v>{-1 - i % 2}' for i in range(500)]
+TEAM_MAY_READ = 'pattern read t/#\n'
+
+
+def other_patterns(n: int) -> str:
+    return ''.join(f'pattern readwrite devices{i}/%c/#\n' for i in range(n))
 
 
 class Load(NamedTuple):
     acl: str
     subscriptions: list[str]  # of the users w0, w1 and so on
     limit: float  # times the baseline
+    login: str = ''  # of all subscribers, in place of w0, w1 and so on
+    baseline_acl: str | None = None  # None: `acl`, in the broker's ACL plugin
 
 
 LOADS = {
@@ -41,6 +51,7 @@ LOADS = {
         Load(WORKERS, [f'$share/w/t/%23?.v>{-1 - i % 2}' for i in range(20)], 5),
         Load(WORKERS, [f'$share/w/t/%23?.v={i % 2}' for i in range(20)], 1.15),
     ],
+    'patterns': [Load(TEAM_MAY_READ + other_patterns(n), TEAM, 1.05, 'team', TEAM_MAY_READ) for n in (1, 100)],
 }
 
 
@@ -48,12 +59,13 @@ def count(arguments: argparse.Namespace, load: Load, is_baseline: bool) -> float
     messages = [message('t/healthy/state', {'v': 0})] * N_MESSAGES
     with ExitStack() as stack:
         acl = Path(stack.enter_context(tempfile.TemporaryDirectory()), 'acl')
-        acl.write_text('user publisher\ntopic write #\n' + load.acl)
+        lines = load.baseline_acl if is_baseline and load.baseline_acl else load.acl
+        acl.write_text('user publisher\ntopic write #\n' + lines)
         by_plugin = [f'plugin {broker_module("acl_file")}', f'plugin_opt_acl_file {acl}']
-        settings = by_plugin if is_baseline else [f'acl_file {acl}']
+        settings = by_plugin if is_baseline and not load.baseline_acl else [f'acl_file {acl}']
         broker = CountedMosquitto(stack, [arguments.mosquitto], arguments.plugin, settings=settings)
         for i, text in enumerate(load.subscriptions):
-            client = Client(broker.port, f'w{i}', persistent=False)
+            client = Client(broker.port, f'w{i}', persistent=False, user=load.login)
             stack.callback(client.close)
             client.subscribe([text])
             broker.subscribers.append(client)
