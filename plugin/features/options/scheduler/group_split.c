@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/group_split.h"
+#include "plugin/features/options/scheduler/group_split.h"
 
 #include "filter/host.h"
 #include "plugin/core/broker/broker.h"
 #include "plugin/core/model/subscription_text.h"
-#include "plugin/features/options/outbox/group_merge.h"
-#include "plugin/features/options/outbox/scheduler.h"
+#include "plugin/features/options/scheduler/group_merge.h"
+#include "plugin/features/options/scheduler/scheduler.h"
 
 bool group_may_read(const struct section *group, struct permissions *permissions,
                     const struct mosquitto_evt_acl_check *check) {

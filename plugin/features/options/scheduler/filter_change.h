@@ -30,7 +30,7 @@
 #ifndef PLUGIN_FILTER_CHANGE_H
 #define PLUGIN_FILTER_CHANGE_H
 
-#include "plugin/features/options/outbox/scheduler.h"
+#include "plugin/features/options/scheduler/scheduler.h"
 
 /* Adapt or end the schedule of an unshared subscription, whose terms have the new filter already. Returns the schedule
  * that the subscription has from now on. NULL: none. */

@@ -9,7 +9,7 @@
 #ifndef PLUGIN_SCHEDULE_RESTORE_H
 #define PLUGIN_SCHEDULE_RESTORE_H
 
-#include "plugin/features/options/outbox/scheduler.h"
+#include "plugin/features/options/scheduler/scheduler.h"
 
 #include <stdbool.h>
 #include <stdint.h>

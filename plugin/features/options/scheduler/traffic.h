@@ -17,7 +17,7 @@
 
 #include "plugin/core/broker/broker.h"
 #include "plugin/features/options/outbox/confirm.h"
-#include "plugin/features/options/outbox/scheduler.h"
+#include "plugin/features/options/scheduler/scheduler.h"
 
 /* ---- messages ---- */
 

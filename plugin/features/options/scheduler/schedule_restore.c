@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/schedule_restore.h"
+#include "plugin/features/options/scheduler/schedule_restore.h"
 
 #include "common/throttle/alarm_memory.h"
 #include "plugin/core/broker/broker.h"
 #include "plugin/core/model/subscriptions.h"
+#include "plugin/features/options/alarms/ended.h"
+#include "plugin/features/options/alarms/sent_alarms.h"
 #include "plugin/features/options/outbox/confirm.h"
-#include "plugin/features/options/outbox/ended.h"
 #include "plugin/features/options/outbox/ordering.h"
-#include "plugin/features/options/outbox/sent_alarms.h"
 #include "plugin/features/options/outbox/turns.h"
+#include "plugin/features/options/scheduler/scheduler_read.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/sent_alarms.h"
+#include "plugin/features/options/alarms/sent_alarms.h"
 
 #include "common/throttle/sample.h"
 #include "filter/base/invariant.h"
@@ -88,17 +88,16 @@ void sent_alarms_drop(struct sent_alarm *sent) {
         break;
     case SENT_DENIED:
         DL_DELETE(schedule->outboxes->denied.lists[sent->n_denials - 1], sent);
-        schedule->outboxes->denied.bytes -= sent_alarms_bytes(schedule, sent->message);
         schedule->n_denied--;
-        schedule->denied_bytes -= sent_alarms_bytes(schedule, sent->message);
         deferred_message_unref(sent->message);
         break;
     case SENT_UNSAVED:
         DL_DELETE(all->unsaved, sent);
         all->n_unsaved--;
-        all->bytes -= deferred_message_unpin(sent->message) + schedule->name_bytes;
+        deferred_message_unpin(sent->message, &all->account.bytes);
         break;
     }
+    charge_refund(&sent->charge);
     sent->message = NULL;
     report(sent);
     if (sent->topic_hash != 0) {
@@ -168,7 +167,7 @@ static void trim(struct outboxes *outboxes) {
         const char *client = schedule_payer(all->unsaved->schedule)->id;
         if (all->n_unsaved > MAX_UNSAVED) {
             limit_warning_count(warning, client, NULL, MAX_UNSAVED);
-        } else if (budget->waiting_bytes + 2 * all->bytes > budget->max_waiting_bytes) {
+        } else if (budget->waiting_bytes + 2 * all->account.bytes > budget->max_waiting_bytes) {
             limit_warning_count(warning, client, "max_waiting_bytes", budget->max_waiting_bytes);
         } else {
             return;
@@ -210,7 +209,8 @@ static struct sent_alarm *add_unsaved(struct schedule *schedule, const struct th
         sent->save = all->saves == NULL ? 0 : all->saves->number;
         DL_APPEND(all->unsaved, sent);
         all->n_unsaved++;
-        all->bytes += deferred_message_pin(message) + schedule->name_bytes;
+        deferred_message_pin(message, &all->account.bytes);
+        charge_set(&sent->charge, &all->account, schedule->name_bytes, 0);
     }
     return sent;
 }
@@ -263,9 +263,8 @@ bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ti
     sent->n_denials = n_denials;
     sent->due_ms = due_ms;
     DL_APPEND(denied->lists[n_denials - 1], sent);
-    denied->bytes += sent_alarms_bytes(schedule, packed);
     schedule->n_denied++;
-    schedule->denied_bytes += sent_alarms_bytes(schedule, packed);
+    charge_set(&sent->charge, &schedule->denied, sent_alarms_bytes(schedule, packed), 0);
     return true;
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/retry.h"
+#include "plugin/features/options/scheduler/retry.h"
 
+#include "plugin/features/options/alarms/denied_alarms.h"
 #include "plugin/features/options/outbox/confirm.h"
-#include "plugin/features/options/outbox/denied_alarms.h"
 #include "plugin/features/options/outbox/turns.h"
 
 #include <utlist.h>

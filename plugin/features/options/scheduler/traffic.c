@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/traffic.h"
+#include "plugin/features/options/scheduler/traffic.h"
 
 #include "common/util/clock.h"
 #include "filter/base/invariant.h"
 #include "plugin/core/broker/quirks.h"
 #include "plugin/core/broker/user_property.h"
-#include "plugin/features/options/outbox/filter_change.h"
+#include "plugin/features/options/alarms/sent_alarms.h"
 #include "plugin/features/options/outbox/replays.h"
-#include "plugin/features/options/outbox/sent_alarms.h"
 #include "plugin/features/options/outbox/turns.h"
+#include "plugin/features/options/scheduler/filter_change.h"
 
 #include <string.h>
 

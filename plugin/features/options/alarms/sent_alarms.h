@@ -43,6 +43,7 @@ struct sent_alarm {
     struct schedule *schedule;
     struct throttle_ticket ticket;
     struct deferred_message *message;
+    struct charge charge;
     uint64_t topic_hash; /* if it is in sent_alarms.by_topic; otherwise 0 */
     uintptr_t identity;  /* handover.identity, if it may be mistaken; otherwise 0 */
     enum sent_state state;

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/group_merge.h"
+#include "plugin/features/options/scheduler/group_merge.h"
 
 #include "common/throttle/alarm_memory.h"
 #include "common/util/clock.h"
-#include "plugin/features/options/outbox/denied_alarms.h"
+#include "plugin/features/options/alarms/denied_alarms.h"
+#include "plugin/features/options/alarms/sent_alarms.h"
 #include "plugin/features/options/outbox/ordering.h"
-#include "plugin/features/options/outbox/scheduler.h"
-#include "plugin/features/options/outbox/sent_alarms.h"
 #include "plugin/features/options/outbox/turns.h"
+#include "plugin/features/options/scheduler/scheduler.h"
+#include "plugin/features/options/scheduler/scheduler_changes.h"
 
 #include <stdlib.h>
 

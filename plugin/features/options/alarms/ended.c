@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/ended.h"
+#include "plugin/features/options/alarms/ended.h"
 
 #include "common/throttle/alarm_news.h"
 #include "plugin/core/broker/property_size.h"
 #include "plugin/core/broker/user_property.h"
+#include "plugin/features/options/alarms/denied_alarms.h"
+#include "plugin/features/options/alarms/sent_alarms.h"
 #include "plugin/features/options/outbox/confirm.h"
-#include "plugin/features/options/outbox/denied_alarms.h"
-#include "plugin/features/options/outbox/sent_alarms.h"
 #include "plugin/features/rules/permissions.h"
 
 #include <string.h>

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/features/options/scheduler/schedule_save.h"
+
+#include "plugin/features/options/alarms/sent_alarms.h"
+
+struct saving {
+    schedule_save_fn *save;
+    void *user;
+};
+
+static void save_deferred(void *user, uint64_t key, const void *message, uint64_t left_ms) {
+    const struct saving *saving = user;
+    saving->save(saving->user, &(struct saved_deferral){.message = message, .key = key, .left_ms = left_ms});
+}
+
+/* Whether an orderly stop must save a pending copy. The broker saves its queues itself, so a handed copy is saved only
+ * in two cases. It may have been dropped, and has QoS 0, is an alarm or is retained state. Or it is an alarm of a share
+ * group, whose member may not come back. */
+static bool must_be_saved(const struct pending *pending) {
+    const struct schedule *schedule = pending->schedule;
+    if (pending->duty != PENDING_OWED) {
+        return false;
+    }
+    if (!pending_is_handed(pending) || (schedule->has_alarms && schedule->group != NULL)) {
+        return true;
+    }
+    return (pending->handover.qos == 0 || schedule->has_alarms || pending->ticket.is_mirrored) &&
+           !pending_has_found_room(pending);
+}
+
+static void save_pending(const struct pending *list, const struct saving *saving) {
+    for (const struct pending *p = list; p != NULL; p = p->next) {
+        if (must_be_saved(p)) {
+            saving->save(saving->user,
+                         &(struct saved_deferral){.message = p->message, .key = p->ticket.key, .pending = p});
+        }
+    }
+}
+
+void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_save_fn *save, void *user) {
+    struct saving saving = {save, user};
+    for (const struct sent_alarm *s = schedule->sent_alarms; s != NULL; s = s->next_sibling) {
+        /* Skip a restored alarm whose key has a newer pending alarm. A restart could reverse their order. */
+        if (s->state == SENT_DENIED ||
+            (s->state == SENT_RESTORED && pending_newest_own(schedule, s->ticket.key) == NULL)) {
+            save(user, &(struct saved_deferral){.message = s->message, .key = s->ticket.key, .sent = s});
+        }
+    }
+    save_pending(schedule->copies.handed, &saving);
+    save_pending(schedule->copies.unsent, &saving);
+    throttle_save(schedule->throttle, now_ms, save_deferred, &saving);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * schedule_save: finds the messages of a schedule that an orderly stop must write to the state file. schedule_restore.h
+ * gives them back. Read scheduler.h first.
+ */
+#ifndef PLUGIN_SCHEDULE_SAVE_H
+#define PLUGIN_SCHEDULE_SAVE_H
+
+#include "plugin/features/options/scheduler/scheduler.h"
+
+/* A message for the state file, because the broker's own persistence would not bring it to the subscriber. */
+struct saved_deferral {
+    const struct deferred_message *message;
+    uint64_t key;
+    uint64_t left_ms;
+    const struct pending *pending; /* its copy; NULL: it is not due yet, or is `sent` */
+    const struct sent_alarm *sent; /* its entry in sent_alarms.h; NULL: none */
+};
+typedef void schedule_save_fn(void *user, const struct saved_deferral *saved);
+
+/* Call `save` for each such message of a schedule: first the alarms of sent_alarms.h, then the pending copies from the
+ * oldest on, and then the messages that are not due yet. */
+void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_save_fn *save, void *user);
+
+#endif
