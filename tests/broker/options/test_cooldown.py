@@ -126,4 +126,4 @@ def test_replay_filter_says_why():
         'replayFilter', expression='cooldown:1m', offset=0, until=999, messages=messages
     )
     assert [result['state'] for result in answer['results']] == ['delivered', 'held back', 'delivered']
-    assert 'cooldown:' in answer['results'][1]['optionsReason']
+    assert 'cooldown, which ends 50 seconds after this message' in answer['results'][1]['optionsReason']
