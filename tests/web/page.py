@@ -41,6 +41,13 @@ def says(selector: str, text: str) -> None:
     browser.wait(f'document.querySelector({selector!r})?.innerText.replace(/\\s+/g, " ").includes({text!r})')
 
 
+def await_in_view(selector: str) -> None:
+    """Wait until an element is in the window from its top to its bottom."""
+    browser.wait(
+        f'(box => box.height > 0 && box.top > -1 && box.bottom < innerHeight + 1)(document.querySelector({selector!r}).getBoundingClientRect())'
+    )
+
+
 def prepare() -> None:
     browser.leave()  # the last page would try to reconnect
     browser.errors()

@@ -19,7 +19,7 @@ const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
 const SCRIPTS =
-    'dom mqtt subscription fields conditions choices same-element changes message feed history scopes ' +
+    'dom mqtt subscription fields conditions choices same-element changes message feed history sparkplug scopes ' +
     'menu-items boxes answers preview';
 for (const name of SCRIPTS.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
@@ -714,9 +714,44 @@ const cases = {
         checkExamples([
             ['#?', 'press .error', 'lasted', {relation: '=', value: 'jam'}, 'press?becomes:10m&.error=jam'],
             ['#?', 'press .error', 'lasted', {}, 'press?becomes:10m&sql:.error IS NULL'],
-            ['#?', 'press .code', 'condition', {relation: 'null'}, 'press?sql:.code IS NULL'],
+            ['#?', 'press .code', 'condition', {}, 'press?sql:.code IS NULL'],
+            ['#?', LEAK, 'once', {relation: 'null'}, 'z/leak?becomes&sql:.water_leak IS NULL'],
             ['#?', 'press .power', 'lasted', {}, 'press?becomes:10m&.power<2'],
         ]);
+    },
+    'a value that must be null is not delivered alone': () =>
+        // prettier-ignore
+        checkExamples([
+            ['#?', 'press .code', 'get', {relation: 'null'}, ['Without this condition: press?get:.code']],
+            ['press?sql:.code IS NULL', 'press .code', 'get', {}, ['New filter: press?get:.code']],
+            ['press?get:.code', 'press .code', 'once', {}, ['New alarm: press?becomes&sql:.code IS NULL']],
+            ['press?sql:.code IS NULL', 'press .power', 'get', {}, 'press?get:.power&sql:.code IS NULL'],
+        ]),
+    'a Sparkplug filter loses no birth and no metric'() {
+        const decoded = '{"metrics":{"T":91,"V":2}}';
+        for (const topic of ['DBIRTH/n/p1', 'DDATA/n/p1', 'DDATA/n/p2'])
+            seen.add({topic: 'spBv1.0/g/' + topic, decoded, properties: [], attributes: {}, bytes: 9, time: 0});
+        const [DATA, DEVICE] = ['spBv1.0/g/DDATA/n/p1', 'spBv1.0/g/+/n/p1'];
+        const [T, V] = [`${DATA} .metrics.T`, `${DATA} .metrics.V`];
+        // prettier-ignore
+        checkExamples([
+            ['#?', T, 'once', {}, `${DEVICE}?becomes&get:.&.metrics.T<91`],
+            ['#?', 'spBv1.0/g/DBIRTH/n/p1 .metrics.T', 'condition', {}, `${DEVICE}?get:.&.metrics.T<91`],
+            ['#?', DATA, 'quiet', {}, `${DEVICE}?silent:15m&get:.`],
+            ['#?', T, 'every', {}, `${DEVICE}?every:1m&partial&get:.`],
+            ['#?', T, 'ignore', {}, `${DEVICE}?changed&except:.metrics.T`],
+            [`${DATA}?`, T, 'once', {}, `${DEVICE}?becomes&get:.&.metrics.T<91`],
+            [`${DATA}?.metrics.T<91`, T, 'once', {}, `${DEVICE}?becomes&.metrics.T<91`],
+            [`${DATA}?.metrics.T<91`, T, 'condition', {value: '5'}, `${DATA}?.metrics.T<5`],
+            [`${DEVICE}?get:.metrics.T`, T, 'every', {}, `${DEVICE}?get:.metrics.T&every:1m`],
+            [`${DEVICE}?becomes&.metrics.T<91`, V, 'once', {}, [`New alarm: ${DEVICE}?becomes&get:.&.metrics.V<2`,
+                `Both at once: ${DEVICE}?becomes&partial&.metrics.T<91&.metrics.V<2`]],
+        ]);
+        const {scopes} = menuAt(subscriptionIn('#?'), T);
+        assert.deepStrictEqual(
+            scopes.map(({topic}) => topic),
+            [DEVICE, 'spBv1.0/g/+/n/+', '#'],
+        );
     },
     'the same element of a list': checkSameElement,
     'a filter that becomes SQL keeps its meaning': checkClausesInSql,
@@ -853,7 +888,9 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
     assert.strictEqual(textOf(confirmed.proposals[0]), textOf(proposals[0]), 'the preview has another subscription');
     const shown = (isAny ? anyPath(menu.field) : menu.field?.path) + comparisonOf(relation, value.toLowerCase());
     const hasShown = ({filter}) => read(filter).conditions.some(({text}) => text == shown);
-    if (lit.includes('if') || (isTyped && value != '')) assert(hasShown(proposals[0]), 'the condition is dropped');
+    const isImpossible = why.includes('nothing would arrive');
+    if (lit.includes('if') || (isTyped && value != '' && !isImpossible))
+        assert(hasShown(proposals[0]), 'the condition is dropped');
     else assert(!hasShown(proposals[0]), 'the row "If" is dimmed');
     for (const proposal of proposals) {
         const {options, has, conditions} = read(proposal.filter);

@@ -6,7 +6,18 @@ import re
 import pytest
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client
 from connection import Connection
-from page import await_counts, browser, check_accessibility, open_page, save_picture, says, start, texts, try_filter
+from page import (
+    await_counts,
+    await_in_view,
+    browser,
+    check_accessibility,
+    open_page,
+    save_picture,
+    says,
+    start,
+    texts,
+    try_filter,
+)
 from webdriver import TAB
 
 pytestmark = pytest.mark.usefixtures('console')
@@ -186,6 +197,46 @@ def subscriber(broker, name, subscription):
     return client
 
 
+def test_the_only_matching_worker_gets_the_job():
+    broker = start()
+    filters = {'small': '.amount<100', 'large': '.amount>=100', 'alarm': 'becomes&.amount>100'}
+    workers = {name: Connection(broker.port, name, '') for name in filters}
+    for name, worker in workers.items():
+        worker.subscribe('$share/w/jobs?' + filters[name])
+    open_page(broker.address + '#topic=jobs&client=large', as_tree=True)
+    await_counts()
+    Client(broker).publish([('jobs', LARGE)] * 3)
+    says('#client-verdict', '✓ passes its filters')
+    says('#tried', 'No other member takes turns with it')
+    workers['large'].ping()
+    assert len(workers['large'].inbox) == 3
+
+
+def test_a_tap_on_a_client_brings_its_card_into_view():
+    broker = start()
+    broker.subscribe('heating', 'home/%2B?.amount>100')
+    browser.look(390, 844, has_touch=True)
+    open_page(broker.address + '#filters', as_tree=True)
+    Client(broker).publish([(f'home/{i}', LARGE) for i in range(30)], retain=True)
+    browser.tap('#filters a')
+    says('#client-verdict', 'passes its filters')
+    says('#messages', '30 of 30')
+    await_in_view('#client-card')
+
+
+def test_rules_show_a_number_without_quotes():
+    files = [
+        ('config', '{"rules": [{"name": "cheap", "topic": "orders", "read": ".amount < 100 OR $username IS NULL"}]}')
+    ]
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/config\n', files=files)
+    Client(broker).publish([('orders', LARGE)], retain=True)
+    open_page(broker.address + '#topic=orders', as_tree=True)
+    says('#payload', '500')
+    browser.click('nav [data-view=rules]')
+    browser.type('#access-user', 'guest')
+    says('#access-reason', '.amount is 500')
+
+
 def test_workers_take_turns():
     broker = start()
     filters = {'large': '?.amount>100', 'huge': '?.amount>500', 'any': '', 'rare1': '?.amount<5', 'rare2': '?.amount<5'}
@@ -208,8 +259,10 @@ def test_workers_take_turns():
         assert ('never gets any, check access control' in reason) == (name in workers), reason
         assert ('takes the turns of this one' in reason) == (name not in workers), reason
         save_picture(f'worker-{name}')
+    says('#tried', 'It takes turns with huge (offline), large.')
     browser.type('#client', 'rare1')
     says('#client-verdict', '– held back')
+    says('#tried', 'In its share group, the message is for any, huge (offline), large.')
 
     browser.click('nav [data-view=filters]')
     says('#filters', 'huge offline $share/w/jobs .amount>500 3 taken by other members 0 7 30 % match')

@@ -9,20 +9,15 @@ import os
 from collections.abc import Callable
 
 import pytest
-from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
+from broker import Broker, Client
 from page import (
     IS_LONG,
-    await_counts,
     browser,
     check_accessibility,
     choose_target,
-    click_row,
-    copy,
     has_value,
     open_editor,
-    open_page,
     open_snippets,
-    pasted,
     save_picture,
     says,
     snippet,
@@ -30,12 +25,10 @@ from page import (
     texts,
     try_filter,
 )
-from webdriver import DOWN, ENTER, ESCAPE, HOME, RIGHT, TAB
+from user import Keyboard, Message, Mouse, Step, check_steps, open_house, settle
+from webdriver import ENTER, ESCAPE, RIGHT
 
 pytestmark = pytest.mark.usefixtures('console')
-
-Message = tuple[str, str]
-Step = tuple[list[Message], int, list[Message]]  # what is published, the seconds that then pass, and what must arrive
 
 
 def door(battery: int = 14, contact: bool = True, linkquality: int = 90, name: str = 'door') -> Message:
@@ -70,98 +63,6 @@ HOUSE = [
     radio(77, 11.6),
 ]
 # fmt: on
-
-
-def open_house(messages: list[Message] = HOUSE, options: str = '') -> Broker:
-    broker = start(ANONYMOUS + WEBSOCKETS, CONTROL + options)
-    browser.look(1366, 650)
-    open_page(broker.address, as_tree=True)
-    await_counts()
-    Client(broker).publish(messages)
-    browser.wait(f'replay.live.all == {len(messages)}')
-    settle()
-    return broker
-
-
-def settle() -> None:
-    """The page has caught up with its address, so that nothing moves under the pointer."""
-    browser.wait(
-        '''(given => (given.get("topic") ?? "#") == feed.topic && offered?.filter == (given.get("filter") ?? "") && offered.topic == feed.topic)
-        (new URLSearchParams(location.hash.slice(1))) && replay?.feed == feed && !replay.isCounting'''
-    )
-    browser.run('showMessages()')
-
-
-class Mouse:
-    """A user, and the steps that the jobs need."""
-
-    def row(self, selector: str, text: str) -> None:
-        click_row(selector, text)
-
-    def click(self, selector: str) -> None:
-        browser.click(selector)
-
-    def type(self, selector: str, text: str) -> None:
-        browser.type_keys(selector, text)
-
-    def topic(self, text: str) -> None:
-        self.row('#messages', text)
-        browser.wait('verdict')
-
-    def value(self, topic: str, text: str) -> None:
-        self.topic(topic)
-        self.row('#payload', text)
-
-    def choose(self, name: str, answer: str = '') -> None:
-        self.click(f'[data-choice={name}] button')
-        [shown] = texts('#menu-result')
-        if answer:
-            browser.find('.has-question')
-            assert texts('#answers code')[0] == shown, 'the question begins with the preview'
-            [shown] = texts(f'[data-answer={answer}] code')
-            self.click(f'[data-answer={answer}]')
-        browser.wait('!document.querySelector("#menu").open')
-        settle()
-        assert snippet('Subscription') == shown, f'the menu has shown {shown}'
-
-    def new_filter(self) -> None:
-        self.click('#new-filter')
-        settle()
-
-    def copy(self) -> str:
-        return copy('Subscription')
-
-
-class Keyboard(Mouse):
-    def press_until(self, key: str, condition: str) -> None:
-        for _ in range(40):
-            if browser.run(f'const element = document.activeElement; return {condition}'):
-                return
-            browser.press(key)
-        raise AssertionError(f'the keyboard does not reach {condition}')
-
-    def reach(self, selector: str) -> None:
-        browser.find(selector)
-        self.press_until(TAB, f'element.matches({selector!r})')
-
-    def row(self, selector: str, text: str) -> None:
-        says(selector, text)
-        self.reach(selector + ' button')
-        browser.press(HOME)
-        self.press_until(DOWN, f'element.textContent.includes({text!r})')
-        browser.press(ENTER)
-
-    def click(self, selector: str) -> None:
-        self.reach(selector)
-        browser.press(ENTER)
-
-    def type(self, selector: str, text: str) -> None:
-        self.reach(selector)  # which selects what is there
-        browser.press(text)
-
-    def copy(self) -> str:
-        self.click('#result button')
-        return pasted()
 
 
 # ---- what the user does, and what a client then gets ----
@@ -333,20 +234,8 @@ JOBS: dict[Callable[[Mouse], list[Step]], str] = {
 }
 
 
-def check_steps(broker: Broker, subscription: str, steps: list[Step]) -> None:
-    devices, client = Client(broker), Client(broker)
-    client.subscribe(subscription)
-    for number, (published, seconds, wanted) in enumerate(steps):
-        devices.publish(published)
-        client.wait(seconds)
-        got = client.received()
-        assert got == wanted, (subscription, number, got)
-    for each in devices, client:
-        each.socket.close()
-
-
 def test_many_jobs_in_one_visit() -> None:
-    open_house()
+    open_house(HOUSE)
     broker = start()
     for job, expected in JOBS.items():
         user = Keyboard() if job in (washer_finished, plug_quiet) else Mouse()  # each menu once by keyboard
@@ -523,7 +412,7 @@ def choices() -> list[str]:
 
 
 def test_menu_offers_what_fits() -> None:
-    open_house()
+    open_house(HOUSE)
     user = Mouse()
     for row, value, wanted in (
         ('battery=14', 'battery', 'condition once ends remind lasted finished changed ignore cooldown every mean get'),
@@ -630,7 +519,7 @@ def test_conditions_on_the_same_element() -> None:
 
 
 def test_new_filter_uncovers_the_values() -> None:
-    open_house()
+    open_house(HOUSE)
     browser.click('#uses-details summary')
     browser.find('#uses-details[open]')
     Mouse().new_filter()
@@ -638,7 +527,7 @@ def test_new_filter_uncovers_the_values() -> None:
 
 
 def test_enter_builds_only_what_is_previewed() -> None:
-    open_house()
+    open_house(HOUSE)
     user = Mouse()
     user.value('battery=14', 'battery')
     user.type('[data-choice=remind] input', '5')
@@ -653,7 +542,7 @@ def test_enter_builds_only_what_is_previewed() -> None:
 
 
 def test_choice_asks_before_it_joins_or_replaces() -> None:
-    open_house()
+    open_house(HOUSE)
     user = Mouse()
     try_filter('#', 'becomes&.battery<20')
     settle()

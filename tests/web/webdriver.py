@@ -147,6 +147,12 @@ class Browser:
                 return
         raise AssertionError(f'{element} keeps moving')
 
+    def tap(self, selector):
+        """Touch an element with a finger, which cannot point first."""
+        point = self.wait(f'{CLICKABLE_POINT}(document.querySelector({json.dumps(selector)}))')
+        self.command('Input.dispatchTouchEvent', type='touchStart', touchPoints=[point])
+        self.command('Input.dispatchTouchEvent', type='touchEnd', touchPoints=[])
+
     def click(self, selector):
         self.click_on(f'document.querySelector({json.dumps(selector)})')
 
@@ -177,8 +183,9 @@ class Browser:
         """What the page has written to the browser's console since the last call. `but` is a source to leave out."""
         return [line['message'] for line in self.send('POST', '/se/log', {'type': 'browser'}) if line['source'] != but]
 
-    def look(self, width, height, theme='light'):
+    def look(self, width, height, theme='light', has_touch=False):
         """Give the page this size and colour scheme."""
+        self.command('Emulation.setTouchEmulationEnabled', enabled=has_touch)
         self.command('Emulation.setDeviceMetricsOverride', width=width, height=height, deviceScaleFactor=1, mobile=False)
         self.command('Emulation.setEmulatedMedia', features=[{'name': 'prefers-color-scheme', 'value': theme}])
 

@@ -14,13 +14,15 @@ const OF_ANY_DEVICE = /batt/i; /* for these fields and those of DANGER, one alar
  * The topics of a new filter: the narrowest that make sense.
  * @param {Menu} menu
  * @param {Item} item
+ * @param {Boxes} boxes
  */
-function proposedScope({topic, filter, message, field, scopes}, {compares}) {
+function proposedScope({topic, filter, message, field, scopes}, {compares}, {relation}) {
     const present = withoutGroup(topic);
     const isChosen = filter.trim() == '' && !present.endsWith('#');
     if (isChosen || !seen.latest.has(message.topic)) return present;
-    const isWide =
-        compares && field && field.json != 'null' && (DANGER.test(field.name) || OF_ANY_DEVICE.test(field.name));
+    /* "is null" is also true for every device that lacks the field. */
+    const hasValue = field && field.json != 'null' && relation != IS_NULL;
+    const isWide = compares && hasValue && (DANGER.test(field.name) || OF_ANY_DEVICE.test(field.name));
     return scopes.find(({name}) => name == (isWide ? 'all' : 'only'))?.topic ?? present;
 }
 
@@ -61,9 +63,10 @@ const shownPer = (menu, {per}, first) =>
  */
 function proposalOf(menu, item, boxes, shown, answer) {
     const isNew = answer.name == 'new';
-    const topics = item.topic ?? boxes.scope ?? (isNew ? proposedScope(menu, item) : withoutGroup(menu.topic));
+    const scope = boxes.scope ?? (isNew ? proposedScope(menu, item, boxes) : withoutGroup(menu.topic));
+    const topics = item.topic ?? (optionIn(answer.filter, REMEMBERS) ? withBirths(scope) : scope);
     const per = boxes.per ?? (isNew ? proposedPer(menu) : shown || (answer.name == 'both' ? perOf(menu.filter) : ''));
-    const filter = withPer(answer.filter, per);
+    const filter = withPer((item.choice ? forSparkplug(answer, menu.message) : answer).filter, per);
     const label = per != shown && perOf(filter) ? `${answer.label}, for each ${plainText(per)}` : answer.label;
     return {...answer, label, topic: withTopic(menu.topic, topics), filter};
 }
@@ -111,6 +114,30 @@ function withoutImpossible({why, answers}, {filter, message, field}, choice) {
     return {
         why: `The present filter needs ${someOf([...missing].map(plainText))}, which this topic has not had. Together, both would deliver nothing from it.`,
         answers: [newFilterFor(choice), ...others],
+    };
+}
+
+/** Whether a filter delivers only values that its condition requires to be null. get: skips those. @param {string} filter */
+function getsOnlyNull(filter) {
+    const nulls = partsOf(filter).conditions.flatMap(
+        (condition) => /^(.*\S)\s+IS\s+NULL$/is.exec(condition)?.[1] ?? [],
+    );
+    const names = namesIn(optionIn(filter, /^get:/));
+    return names.length > 0 && names.every((path) => nulls.some((name) => isNameOf(name, {path})));
+}
+
+/**
+ * Drop the answers that could deliver nothing but null.
+ * @param {Question} question
+ * @param {Answer} fresh takes their place if no other is left
+ * @returns {Question}
+ */
+function withoutOnlyNull(question, fresh) {
+    const answers = question.answers.filter(({filter}) => !getsOnlyNull(filter));
+    if (answers.length == question.answers.length) return question;
+    return {
+        why: 'Null is never delivered as a single value, so together with "is null" nothing would arrive.',
+        answers: answers.length ? answers : [fresh],
     };
 }
 
@@ -181,7 +208,7 @@ function proposalsFor(menu, item, boxes) {
         : {why: '', answers: [{name: 'add', label: '', filter: menu.filter}]};
     const fresh = choice && newFilterFor(choice);
     const askAbout = (/** @type {Question} */ asked) =>
-        fresh && condition ? withTypedCondition(asked, menu, condition, fresh) : asked;
+        fresh ? withoutOnlyNull(condition ? withTypedCondition(asked, menu, condition, fresh) : asked, fresh) : asked;
     const {why, answers} = askAbout(question);
     const per = shownPer(menu, boxes, answers[0]);
     const propose = (/** @type {Answer} */ answer) => proposalOf(menu, item, boxes, per, answer);

@@ -38,6 +38,7 @@ const OPTIONS = {
 };
 const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|spike|unless):/;
 const ALWAYS_DELIVERS = /^unless:(?!changed:)/;
+const WHOLE_JSON = 'get:.';
 const ALARM = /^(becomes|silent)/;
 const TIMED_ALARM = /^(becomes|silent):/;
 
@@ -185,6 +186,7 @@ function inWords(part, parts) {
         const words = RELATIONS[relation] ? `${name} ${RELATIONS[relation]} ${value}` : part;
         return dialect ? words : plainText(words);
     }
+    if (part == WHOLE_JSON) return 'as JSON';
     if (kindOf(part) == 'by:' && endOfAlarm(parts)) return `ends only at ${endOfAlarm(parts)}`;
     const time = timeIn(part);
     let [, words] = OPTIONS[kindOf(part)];

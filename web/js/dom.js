@@ -117,6 +117,22 @@ const isInUse = (list) =>
     list.querySelector(':focus-visible') != null;
 
 /**
+ * Scroll to an element, and follow it while late content moves it, until the user does something.
+ * @param {Element} element
+ */
+function keepInView(element) {
+    const observer = new ResizeObserver(() => element.scrollIntoView({block: 'nearest'}));
+    const listening = new AbortController();
+    const end = () => {
+        observer.disconnect();
+        listening.abort();
+    };
+    for (const event of ['pointerdown', 'wheel', 'keydown', 'hashchange'])
+        addEventListener(event, end, {capture: true, passive: true, signal: listening.signal});
+    for (const part of [element, document.body]) observer.observe(part);
+}
+
+/**
  * A function that calls `action` after `ms`, once for all calls until then.
  * @param {number} ms
  * @param {() => void} action

@@ -319,7 +319,7 @@ function messageRow(message, name, depth) {
 function contentOf(message, fate) {
     const filter = input('filter').value;
     const payload = fate?.state == 'held back' ? undefined : fate?.payload;
-    if (payload === undefined) return summaryOf(message, filter);
+    if (payload === undefined || optionIn(filter, /^get:/) == WHOLE_JSON) return summaryOf(message, filter);
     return optionIn(filter, /^get:/) ? [make('span', payload.slice(0, 200))] : summaryOf({...message, payload}, filter);
 }
 

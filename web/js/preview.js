@@ -175,7 +175,7 @@ function previewFor(menu, item, boxes) {
     const lit = [item, ...changed, ...(isEdit ? kept : [])].filter(({box}) => box).map(({name}) => name);
     if (outcome instanceof BadBox) {
         const isNew = menu.filter.trim() == '';
-        const scope = boxes.scope ?? (isNew ? proposedScope(menu, item) : withoutGroup(menu.topic));
+        const scope = boxes.scope ?? (isNew ? proposedScope(menu, item, boxes) : withoutGroup(menu.topic));
         const rows = ['scope', 'per', ...(item.compares || boxes.isTyped ? ['if'] : [])];
         return {outcome, scope, per: shownPer(menu, boxes), lit: [...lit, ...rows], caution: ''};
     }

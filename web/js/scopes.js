@@ -18,7 +18,7 @@
 /**
  * A topic filter for the devices that are like one: + replaces the level in which most similar topics differ from it.
  * @param {string} topic
- * @param {string[]} topics all that are known
+ * @param {string[]} topics those of all other devices
  * @param {(topic: string) => boolean} isSimilar
  */
 function patternFor(topic, topics, isSimilar) {
@@ -27,7 +27,7 @@ function patternFor(topic, topics, isSimilar) {
     const sizes = patterns.map(
         (pattern) =>
             topics
-                .filter((other) => other != topic && isFor(pattern, other))
+                .filter((other) => isFor(pattern, other))
                 .slice(0, 20)
                 .filter(isSimilar).length,
     );
@@ -58,11 +58,13 @@ function scopesOf(editor, message, field) {
     const topics = [...seen.latest.keys()];
     const hasName = field && /^[^$]/.test(field.path);
     const withField = hasName ? messagesWith(field).map((other) => other.topic) : topics;
+    const own = withBirths(topic);
+    const others = topics.filter((other) => !isFor(own, other));
     const everything = field && isFor(editor.browsed, topic) ? editor.browsed : '#';
     /** @type {[Scope['name'], string, string][]} */
     const offered = [
-        ['only', 'This topic', topic],
-        ['like', 'Similar topics', patternFor(topic, topics, (other) => isLike(message, seen.latest.get(other)))],
+        ['only', own == topic ? 'This topic' : 'This device', own],
+        ['like', 'Similar topics', patternFor(own, others, (other) => isLike(message, seen.latest.get(other)))],
         ['below', 'All below', field ? '' : topic.split('/')[0] + '/#'],
         ['all', hasName ? 'Any topic with this field' : 'All topics', everything],
     ];

@@ -60,7 +60,7 @@ async function showAccess() {
         const {
             allowed,
             rule,
-            reason,
+            reason = '',
             notes = [],
         } = await ask('testRules', {
             access,
@@ -74,7 +74,8 @@ async function showAccess() {
             showSentences('access-reason', [whyNotJudged(), ...notes]);
         } else {
             showVerdict('access-verdict', allowed, allowed ? '✓ allowed by the rules' : '– denied');
-            showSentences('access-reason', [!allowed && (condition ? reason : `Rule ${rule}: ${reason}`), ...notes]);
+            const why = withBareNumbers(reason, message);
+            showSentences('access-reason', [!allowed && (condition ? why : `Rule ${rule}: ${why}`), ...notes]);
         }
     } catch (error) {
         showVerdict('access-verdict', false, '');
