@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """What does it cost that the plugin reads the acl_file? In the broker's instructions for each message. The baseline
-has the same file in the broker's ACL plugin, so that ours does not read it. The exit status is 1 if a row is beyond its
-limit.
+has the same file in the broker's ACL plugin under another name, so that ours does not read it. The exit status is 1 if
+a row is beyond its limit.
 
 healthy  a message that raises no alarm of becomes, while another device has one. The user has 1,000 lines
 repeat   a message that changed holds back, beside the same file
@@ -61,7 +61,9 @@ def count(arguments: argparse.Namespace, load: Load, is_baseline: bool) -> float
         acl = Path(stack.enter_context(tempfile.TemporaryDirectory()), 'acl')
         lines = load.baseline_acl if is_baseline and load.baseline_acl else load.acl
         acl.write_text('user publisher\ntopic write #\n' + lines)
-        by_plugin = [f'plugin {broker_module("acl_file")}', f'plugin_opt_acl_file {acl}']
+        unknown_plugin = acl.with_name('unknown_acl_file.so')
+        unknown_plugin.symlink_to(broker_module('acl_file').absolute())
+        by_plugin = [f'plugin {unknown_plugin}', f'plugin_opt_acl_file {acl}']
         settings = by_plugin if is_baseline and not load.baseline_acl else [f'acl_file {acl}']
         broker = CountedMosquitto(stack, [arguments.mosquitto], arguments.plugin, settings=settings)
         for i, text in enumerate(load.subscriptions):

@@ -44,6 +44,7 @@ struct broker;
  *     @PORT@ or @PORT1@ … @PORT4@   are its ports
  *     @DIR@                         is its folder, where it is also started
  *     @PLUGINS@                     is the folder of the plugins that come with the broker
+ *     @UNKNOWN_ACL@                 is its ACL plugin, under a name that ours does not recognize
  *
  * Before it stand lines for the log (to stderr, all types), the user and set_tcp_nodelay. A configuration without
  * @PORT@ also gets "listener @PORT@ 127.0.0.1" and "allow_anonymous true" in front, so that "" is a whole one. Aborts
