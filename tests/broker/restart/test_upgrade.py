@@ -7,6 +7,10 @@ from plugin_broker import PLUGIN, PluginBroker
 
 ACL = 'user ann\ntopic readwrite #\n\nuser bob\ntopic read site/a/#\n'
 DEFAULT_FILTER = {'name': 'given', 'for': "$clientid = 'given'", 'topic': 'site/+/t', 'filter': 'silent:10m'}
+RULES = [
+    {'name': 'plausible', 'topic': 'site/+/t', 'write': '.t IS NULL OR .t < 100'},
+    {'name': 'frost', 'topic': 'site/a/t', 'read': "$username = 'ann' OR .t > 0"},
+]
 CLIENTS = {
     'condition': ['site/+/t?.t>0'],
     'prefixes': ['?.t>0/site/+/t', '?get:.t/site/+/t', '?silent:10m/site/+/t'],
@@ -27,11 +31,12 @@ CLIENTS = {
     'waited': ['site/+/t?becomes:30s&.t>0'],
     'paged': ['$share/paged/site/+/t?silent:30s'],
     'tenant': ['site/+/t?silent:10m'],
+    'tenant without a filter': ['site/+/t'],
 }
 
 
 def user_of(name):
-    return 'bob' if name == 'tenant' else 'ann'
+    return 'bob' if name.startswith('tenant') else 'ann'
 
 
 def received(client):
@@ -41,7 +46,8 @@ def received(client):
 def deliveries(new_plugin, store, acl, crashes):
     """What each client gets, if it stays offline from its SUBSCRIBE until all timers have run out."""
     old_plugin = builds.plugin_or_skip(builds.last_release())
-    with PluginBroker(config={'subscriptions': [DEFAULT_FILTER]}, acl=acl, store=store, plugin=old_plugin) as broker:
+    config = {'subscriptions': [DEFAULT_FILTER], 'rules': RULES}
+    with PluginBroker(config=config, acl=acl, store=store, plugin=old_plugin) as broker:
         for name, subscriptions in CLIENTS.items():
             broker.add_client(name, *subscriptions, user=user_of(name)).leave()
         broker.wait(2)
@@ -54,7 +60,7 @@ def deliveries(new_plugin, store, acl, crashes):
         broker.use(new_plugin or old_plugin)
         broker.restart(crashes)
         broker.publisher.publish('site/b/t', b'{"door":"open"}', qos=1)
-        broker.publisher.publish('site/d/t', b'{"t":-1}', b'{"t":1}', qos=1)
+        broker.publisher.publish('site/d/t', b'{"t":-1}', b'{"t":1}', b'{"t":850}', qos=1)
         for _ in range(12):
             broker.wait(60)
         assert 'Error: subscription-filter' not in broker.log()
