@@ -20,4 +20,9 @@ size_t sf_comparisons_bytes(const struct sf_delivery *delivery);
 /* sf_comparisons_join_fields (host_explain.h) for the tree of a filter. */
 bool sf_tree_joins_fields(const struct sf_node *root, const char *start);
 
+/* Find a comparison that reads two fields which a message can lack, and store their slots. False: there is none. The
+ * elements of a list count as one field. */
+bool sf_comparisons_find_pair(const struct sf_delivery *delivery, const struct sf_fields *fields,
+                              uint32_t slots_out[2]);
+
 #endif
