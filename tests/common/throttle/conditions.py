@@ -149,6 +149,33 @@ def join(expression: Expression, values: dict[Place, Truth], place: Place = (), 
     return deciding if deciding in truths else None if None in truths else not deciding
 
 
+def ands_above(expression: Expression, place: Place) -> list[tuple[Junction, Place, bool]]:
+    """The junctions that act as AND on the way to a comparison, from the outside in, with their places and negations."""
+    found, is_negated = [], False
+    for depth, i in enumerate(place):
+        assert isinstance(expression, Junction)
+        if expression.word == ('OR' if is_negated else 'AND'):
+            found.append((expression, place[:depth], is_negated))
+        expression, is_negated = expression.operands[i], is_negated != (expression.word == 'NOT')
+    return found
+
+
+def adds_branch(expression: Expression, before: dict[Place, Truth], after: dict[Place, Truth]) -> bool:
+    """Whether another branch of an OR turns true. Below an AND, a field that moves to another value opens none."""
+
+    def branch(place: Place, comparison: Comparison) -> object:
+        ands = ands_above(expression, place)
+        return (place[: len(ands[-1][1]) + 1], comparison.field, comparison.steps) if ands else place
+
+    branches = {place: branch(place, comparison) for place, comparison, _ in comparisons(expression)}
+    left = {branches[place] for place in before if before[place] and not after[place]}
+    return any(
+        all(join(junction, after, at, is_negated) for junction, at, is_negated in ands_above(expression, place))
+        for place in after
+        if after[place] and not before.get(place) and branches[place] not in left
+    )
+
+
 def read(expression: Expression, fields: dict[str, Value], is_readable: bool) -> dict[Place, Truth]:
     truths = {
         place: (comparison.truth(fields, is_readable), is_negated)

@@ -87,7 +87,11 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
 
 
 def check_reminders(stream: Stream, episode: Episode) -> Iterator[Breach]:
-    for offer in episode.offers:
+    """A value within the hysteresis raises no alarm, so it reminds only of one that the options cannot have forgotten."""
+    first = episode.offers[0]
+    forgetting = Fault.DENIED, Fault.DROPPED, *stream.forgetting(first)
+    sure = [offer for offer in episode.within_hysteresis if not stream.during(first.time, offer.time, *forgetting)]
+    for offer in [*episode.offers, *sure]:
         last = next((copy for copy in reversed(episode.copies) if copy.offer.number <= offer.number), None)
         if not last or offer.is_replay:
             continue
@@ -164,12 +168,12 @@ def episode_of(stream: Stream, copy: Copy, candidates: list[Episode], reading: R
 def check_episodes(stream: Stream, reading: Reading) -> Iterator[Breach]:
     by_number = defaultdict(list)
     for episode in reading.episodes:
-        for offer in episode.offers:
+        for offer in [*episode.offers, *episode.within_hysteresis]:
             by_number[offer.number].append(episode)
     for copy in stream.ordered_copies():
         if copy.offer.number in by_number:
             episode_of(stream, copy, by_number[copy.offer.number], reading).copies.append(copy)
-        elif stream.job.truth(copy.offer.message):
+        elif stream.job.may_deliver(copy.offer.message):
             yield Breach(2, 'an alarm that the messages before it rule out', stream, copy.offer)
     for episode in reading.episodes:
         yield from check_alarm_arrives(stream, episode)

@@ -47,6 +47,11 @@ class Filter(NamedTuple):
     def is_timed(self) -> bool:
         return self.has('silent:', 'becomes:')
 
+    def branches(self) -> list[list[str]]:
+        """The fields of each branch of the OR."""
+        parts = self.text.split(' OR ')
+        return [[field for field in self.fields if len(parts) == 1 or f'.{field} ' in part] for part in parts]
+
 
 FILTERS = [
     Filter(text, fields.split())
@@ -105,8 +110,9 @@ class Life(NamedTuple):
             return json.dumps(report.values[PAYLOAD] or None).strip('"').encode()
         return json.dumps(report.values | {'id': device}).encode()
 
-    def true_report(self, slot: int) -> Report:
-        return Report(slot, {field: VALUES[field][0][0] for field in self.filter.fields})
+    def true_reports(self, slot: int) -> list[Report]:
+        """One for each branch."""
+        return [Report(slot, {field: VALUES[field][0][0] for field in fields}) for fields in self.filter.branches()]
 
 
 def random_life(chance: random.Random, its_filter: Filter) -> Life:

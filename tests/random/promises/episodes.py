@@ -18,6 +18,7 @@ class Episode:
     offers: list[Offer]
     end: int = NEVER
     copies: list[Copy] = field(default_factory=list)
+    within_hysteresis: list[Offer] = field(default_factory=list)  # they can be reminders
 
     def has_lasted(self, duration: int, now: int) -> bool:
         return self.offers[0].time + duration <= min(now, self.end)
@@ -170,6 +171,8 @@ class Reading:
         self.is_blank &= truth is None
         if self.job.skips_first and truth and not self.was_healthy:
             return None
+        if self.job.is_rejected_change(m) and self.last_change and not offer.is_replay:
+            self.last_change = self.last_change if self.is_waiting(offer.time) else None
         if self.job.has_changed and truth and not self.is_change(offer):
             return None
         return truth
@@ -186,14 +189,18 @@ class Reading:
         # A true live message after a replay is a new alarm.
         follows_outdated = truth and found and found[-1].offers[0].is_replay and not offer.is_replay
         follows_null = truth and self.has_null and not offer.is_replay and not self.is_waiting(offer.time)
-        if found and (
-            offer.message.is_empty or truth is (self.job.kind == 'silent') or follows_outdated or follows_null
-        ):
+        adds_branch = (
+            truth and found and self.job.branches(offer.message) - self.job.branches(found[-1].offers[-1].message)
+        )
+        begins_anew = follows_outdated or follows_null or (adds_branch and not offer.is_replay)
+        if found and (offer.message.is_empty or truth is (self.job.kind == 'silent') or begins_anew):
             found[-1].end = min(found[-1].end, offer.time)
         if truth and found and found[-1].end == NEVER:
             found[-1].offers.append(offer)
         elif truth:
             found.append(Episode([offer]))
+        elif found and found[-1].end == NEVER and self.job.may_remind(offer.message):
+            found[-1].within_hysteresis.append(offer)
         self.knows_episode |= bool(truth)
         self.has_null = self.job.is_null(offer.message) or self.has_null and not truth
         self.last_change = offer.message if truth else self.last_change

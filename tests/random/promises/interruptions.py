@@ -16,7 +16,7 @@ from collections import Counter
 from enum import Enum
 from typing import Iterator, NamedTuple
 
-from devices import BURST, FILTERS, N_PHASES, PHASE, WAIT, Life, random_life
+from devices import BURST, FILTERS, N_PHASES, PHASE, VALUES, WAIT, Life, random_life
 from playback import Alarm, Interruption, Playback
 from seed import IS_LONG, SEED
 
@@ -48,21 +48,23 @@ class Difference(NamedTuple):
 
 
 def find_states(plugin: str, lives: list[Life], moments: list[Moment]) -> dict[Moment, State]:
-    """Play each life up to its moment, without an interruption, and then once more with a true report. An alarm stands if that raises nothing."""
-    shortened = []
+    """Play each life up to its moment, without an interruption, and then once more with a true report for each branch
+    of its condition. An alarm stands if one of them raises nothing."""
+    shortened: list[Life] = []
+    places = []
     for device, slot, n_reports in moments:
         life = lives[device]
-        probe = [] if life.filter.has('silent:') else [life.true_report(slot)]
-        reports = life.reports[:n_reports]
-        shortened += [life._replace(reports=reports), life._replace(reports=reports + probe)]
+        probes = [[]] if life.filter.has('silent:') else [[report] for report in life.true_reports(slot)]
+        places.append(slice(len(shortened), len(shortened) + 1 + len(probes)))
+        shortened += [life._replace(reports=life.reports[:n_reports] + probe) for probe in [[], *probes]]
     alarms = Playback(plugin, shortened, has_reminders=False).play(N_SLOTS + WAIT)
 
-    def state(moment: Moment, plain: list[Alarm], probed: list[Alarm]) -> State:
+    def state(moment: Moment, plain: list[Alarm], *probed: list[Alarm]) -> State:
         if any(alarm.slot > moment.slot for alarm in plain):
             return State.WAITING
-        return State.STANDING if plain and len(probed) == len(plain) else State.QUIET
+        return State.STANDING if plain and any(len(each) == len(plain) for each in probed) else State.QUIET
 
-    return {moment: state(moment, plain, probed) for moment, plain, probed in zip(moments, alarms[::2], alarms[1::2])}
+    return {moment: state(moment, *alarms[place]) for moment, place in zip(moments, places)}
 
 
 class Run:
@@ -95,7 +97,31 @@ class Run:
         )
 
     def moments(self) -> set[Moment]:
-        return {moment for each in self.differences for moment in (each.moment(), self.interrupted(each.device))}
+        waits = {self.before_wait(each) for each in self.differences if self.may_wait_again(each)}
+        return waits | {
+            moment for each in self.differences for moment in (each.moment(), self.interrupted(each.device))
+        }
+
+    def may_wait_again(self, difference: Difference) -> bool:
+        its_filter = self.lives[difference.device].filter
+        return self.is_start and its_filter.has('becomes:') and len(its_filter.branches()) > 1
+
+    def before_wait(self, difference: Difference) -> Moment:
+        slot = difference.alarm.slot - WAIT
+        return Moment(
+            difference.device, slot, sum(report.slot < slot for report in self.lives[difference.device].reports)
+        )
+
+    def is_repeat_of_or(self, difference: Difference, states: dict[Moment, State]) -> bool:
+        """While an alarm stands, another branch begins a wait. After a start, that branch can join the wait for the
+        repeat, and come early. If it turns false again, only the run that knows the standing alarm repeats that."""
+        if not self.may_wait_again(difference) or states[self.before_wait(difference)] is not State.STANDING:
+            return False
+        begin, reports = self.before_wait(difference), self.lives[difference.device].reports
+        in_wait = reports[begin.n_reports + 1 : difference.alarm.n_reports]
+        return not difference.is_lost or any(
+            value not in VALUES[field][0] for report in in_wait for field, value in report.values.items()
+        )
 
     def is_repeat(self, difference: Difference, states: dict[Moment, State]) -> bool:
         """A standing alarm comes again after a start, which also shifts the next reminder. With skip:first, only the alarm of a wait that has
@@ -145,7 +171,7 @@ class Run:
         return None
 
     def verdict(self, difference: Difference, states: dict[Moment, State]) -> str:
-        if self.is_repeat(difference, states):
+        if self.is_repeat(difference, states) or self.is_repeat_of_or(difference, states):
             return 'repeat'
         return self.limit(difference, states) or ('lost' if difference.is_lost else 'false')
 

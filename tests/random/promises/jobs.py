@@ -85,6 +85,9 @@ class Job:
     comparisons: Callable[[Message], list[bool | None]] | None = None
     is_null: Callable[[Message], bool] = lambda m: False  # it ends an alarm, but not its wait
     lacks_reading: Callable[[Message], bool] = lambda m: False  # the expression is false, but that proves no end
+    tests_watched: bool = False  # the expression tests what `changed` watches, so rejected messages can change it
+    branches: Callable[[Message], set[int]] = lambda m: set()  # those of an OR that are true
+    may_remind: Callable[[Message], bool] = lambda m: False  # it is within the hysteresis, and there is refresh:
     has_prefix: bool = False  # it is written as ?filter/topic
 
     @property
@@ -94,6 +97,12 @@ class Job:
     @property
     def has_options(self) -> bool:
         return self.kind != 'values' or self.time > 0 or self.has_changed
+
+    def may_deliver(self, m: Message) -> bool:
+        return bool(self.truth(m)) or self.may_remind(m)
+
+    def is_rejected_change(self, m: Message) -> bool:
+        return self.tests_watched and (self.truth(m) is False or m.is_empty)
 
     def covers(self, topic: str) -> bool:
         return topic.startswith(self.topics.rstrip('+#'))
@@ -117,6 +126,12 @@ def is_hot(m: Message) -> bool | None:
 
 def is_hot_with_hysteresis(m: Message) -> bool | None:
     return None if m.value is None or 27 < m.value <= 30 else m.value > 30
+
+
+def extremes(m: Message) -> set[int]:
+    return (
+        set() if m.value is None else {i for i, holds in enumerate([m.value > 30, m.value > 33, m.value < 21]) if holds}
+    )
 
 
 def is_unavailable(m: Message) -> bool:
@@ -258,4 +273,21 @@ ALARMS = [
     REMINDS,
     STUCK,
     SILENT_GATEWAYS,
+]
+# For test_conditions.py. A job in the lists above would change the histories of all known seeds.
+WITH_SUBTLE_CONDITIONS = [
+    replace(CHANGED_VALUE, filter='changed:.v&.v>30', truth=is_hot, tests_watched=True),
+    replace(STUCK, filter='silent:10s&changed:.v&.v>30', truth=is_hot, tests_watched=True),
+    replace(
+        BECOMES,
+        filter='becomes&sql:.v > 30 OR .v > 33 OR .v < 21',
+        truth=lambda m: None if m.value is None else bool(extremes(m)),
+        branches=extremes,
+    ),
+    replace(
+        WITH_HYSTERESIS,
+        filter='becomes&by:3&refresh:10s&.v>30',
+        refresh=TIME,
+        may_remind=lambda m: m.value is not None and 27 < m.value <= 30,
+    ),
 ]

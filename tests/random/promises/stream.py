@@ -94,6 +94,14 @@ class Stream:
     def is_retired(self, offer: Offer, until: int) -> bool:
         return any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
 
+    def is_same(self, old: Offer, new: Offer) -> bool:
+        """Whether `changed` takes `new` for a repeat of `old`."""
+        if not self.job.same(old.message, new.message):
+            return False
+        return not self.job.tests_watched or not any(
+            old.number < o.number < new.number and self.job.is_rejected_change(o.message) for o in self.offers
+        )
+
     def forgetting(self, first: Offer) -> list[Fault]:
         """What makes delivery options forget `first`, or doubt that it has arrived."""
         faults = [*STARTS, Fault.FULL]
