@@ -115,3 +115,37 @@ def test_a_reused_identifier_does_not_acknowledge_the_older_alarm():
     fail_next(queue, 0)
     add(queue, 'new', 1)
     assert page_all(queue, 30) == [('new', None), ('old', 1)]
+
+
+def add_to_incident(queue, text, packet_id, name='x'):
+    return add(queue, text, packet_id, incident=pager.Incident(name, text))
+
+
+def test_an_end_waits_for_its_failed_start_but_other_incidents_do_not():
+    queue = new_queue()
+    add_to_incident(queue, 'firing', 1)
+    add_to_incident(queue, 'resolved', 2)
+    add_to_incident(queue, 'other', 3, name='y')
+    assert fail_next(queue, 0) == 'firing'
+    assert page_all(queue, 1) == [('other', 3)]
+    assert [fail_next(queue, 30) for _ in range(2)] == ['firing', None]
+    assert page_all(queue, 60) == [('firing', 1), ('resolved', 2)]
+
+
+def test_a_repeated_start_is_followed_by_its_end_although_that_is_being_paged():
+    queue = new_queue()
+    running = add_to_incident(queue, 'resolved', 2)
+    queue.forget_packet_ids()
+    add_to_incident(queue, 'firing', 1)
+    add_to_incident(queue, 'resolved', 2)
+    assert queue.remove(running) is None
+    assert page_all(queue) == [('firing', 1), ('resolved', 2)]
+
+
+def test_an_equal_payload_with_another_id_is_not_a_repeat():
+    queue = new_queue()
+    add_to_incident(queue, 'firing', 1)
+    queue.forget_packet_ids()
+    add_to_incident(queue, 'firing', 1, name='y')
+    add_to_incident(queue, 'firing', 2)
+    assert page_all(queue) == [('firing', 1), ('firing', 2)]

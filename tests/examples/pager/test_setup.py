@@ -138,6 +138,15 @@ def test_removing_a_subscription_keeps_the_queued_alarms():
     expect(pager.pages(3), ['alarm freezer/1 ok', 'alarm freezer/1 leak', 'alarm freezer/2 leak'])
 
 
+def test_a_line_removes_its_subscription_although_the_broker_has_another_filter():
+    broker, pager = start(subscribe=f'{LEAKS}\nfreezer/%2B?becomes&$payload=ok')
+    pager.stop()
+    pager = Pager(broker, unsubscribe='freezer/%2B?becomes&$payload=fine')
+    broker.log.await_line('Sending UNSUBACK')
+    broker.report(1, 'ok', 'leak')
+    expect(pager.pages(1), ['alarm freezer/1 leak'])
+
+
 def test_removing_an_old_filter_keeps_its_successor():
     broker, pager = start(unsubscribe='freezer/%23?silent:1m\nother')
     broker.log.await_line('Sending UNSUBACK')
