@@ -72,7 +72,8 @@ static void prevent_repeat(struct schedule *schedule, uint64_t key, const struct
         sent_alarms_drop(sent);
     }
     struct pending *copy = pending_newest_own(schedule, key);
-    if (copy == NULL || copy->message == NULL || may_be_old(schedule, copy->message, message)) {
+    if (copy == NULL || copy->message == NULL || copy->ticket.is_detached ||
+        may_be_old(schedule, copy->message, message)) {
         return;
     }
     copy->has_ended = true;

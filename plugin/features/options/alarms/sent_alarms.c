@@ -55,20 +55,27 @@ void sent_alarms_report_all(const struct schedule *schedule) {
     }
 }
 
+/* Two detached alarms can have had the same key, but not the same message. */
+static uint64_t detached_key(uint64_t key, const struct deferred_message *message) {
+    return key + message->number * UINT64_C(0x9e3779b97f4a7c15);
+}
+
 /* Replace the alarm of a key. The caller must append the new one to the list of its state. NULL: out of memory. */
 static struct sent_alarm *add(struct schedule *schedule, enum sent_state state, const struct throttle_ticket *ticket,
                               struct deferred_message *message) {
     struct sent_alarms *all = &schedule->outboxes->sent;
     struct sent_alarm *sent = malloc(sizeof *sent);
-    sent_alarms_drop(sent_alarms_find(schedule, ticket->key));
+    const uint64_t key = ticket->is_detached ? detached_key(ticket->key, message) : ticket->key;
+    sent_alarms_drop(sent_alarms_find(schedule, key));
     if (sent == NULL || !map_reserve(&all->by_key) || !map_reserve(&all->by_topic)) {
         free(sent);
         return NULL;
     }
     *sent = (struct sent_alarm){.schedule = schedule, .ticket = *ticket, .message = message, .state = state};
-    pending_set_pair(&all->by_key, pending_pair(schedule, ticket->key), sent);
+    sent->ticket.key = key;
+    pending_set_pair(&all->by_key, pending_pair(schedule, key), sent);
     DL_APPEND2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
-    if (schedule_has_per(schedule)) {
+    if (schedule_has_per(schedule) || ticket->is_detached) {
         link_topic(sent, &all->by_topic);
     }
     report(sent);
@@ -108,6 +115,22 @@ void sent_alarms_drop(struct sent_alarm *sent) {
     free(sent);
 }
 
+void sent_alarms_detach(struct sent_alarm *sent) {
+    struct schedule *schedule = sent->schedule;
+    struct sent_alarms *all = &schedule->outboxes->sent;
+    const uint64_t old_key = sent->ticket.key, key = detached_key(old_key, sent->message);
+    if (!map_reserve(&all->by_key) || !map_reserve(&all->by_topic) || sent_alarms_find(schedule, key) != NULL) {
+        return;
+    }
+    sent->ticket.is_detached = true;
+    sent->ticket.key = key;
+    pending_set_pair(&all->by_key, pending_pair(schedule, key), sent);
+    pending_set_pair(&all->by_key, pending_pair(schedule, old_key), NULL);
+    if (sent->topic_hash == 0) {
+        link_topic(sent, &all->by_topic);
+    }
+}
+
 void sent_alarms_retire(const struct schedule *schedule, uint64_t topic_hash) {
     const struct sent_alarms *all = &schedule->outboxes->sent;
     sent_alarms_drop(sent_alarms_find(schedule, topic_hash));
@@ -141,7 +164,7 @@ bool sent_alarms_may_be_mistaken(const struct schedule *schedule) {
 /* The broker has saved its queues since the alarm left. */
 static void end_unsaved(struct sent_alarms *all, struct sent_alarm *sent) {
     const bool is_for_crash = may_lose_prefix(sent->schedule);
-    if (!is_for_crash && sent->identity == 0) {
+    if (sent->ticket.is_detached || (!is_for_crash && sent->identity == 0)) { /* nothing would end a detached one */
         sent_alarms_drop(sent);
         return;
     }
@@ -239,7 +262,10 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     if (!may_be_saved && (all->saves == NULL || !all->saves->keeps_removed)) {
         return; /* only persist-sqlite saves after a Clean Start */
     }
-    struct sent_alarm *sent = copy->message == NULL ? NULL : add_unsaved(schedule, &copy->ticket, copy->message);
+    /* The client most likely has the alarm now, so the present filter may end it. A retry has lost its key. */
+    struct throttle_ticket ticket = copy->ticket;
+    ticket.is_detached &= copy->n_denials > 0 || copy->is_resent;
+    struct sent_alarm *sent = copy->message == NULL ? NULL : add_unsaved(schedule, &ticket, copy->message);
     if (sent == NULL) {
         limit_warning_few_bytes(&outboxes->warnings, LIMIT_SENT_NOT_KEPT, session->id, schedule->budget,
                                 &outboxes->host.all);

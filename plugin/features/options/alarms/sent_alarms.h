@@ -83,6 +83,10 @@ bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ti
                              struct deferred_message *message, unsigned n_denials, uint64_t due_ms)
     __attribute__((warn_unused_result));
 
+/* Set is_detached in a denied or restored alarm, and give it a key that no message has. Then only a deletion of its topic
+ * ends it. Without memory, nothing changes. */
+void sent_alarms_detach(struct sent_alarm *sent);
+
 /* Keep an alarm from the state file. false: out of memory. */
 bool sent_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live)
     __attribute__((warn_unused_result));

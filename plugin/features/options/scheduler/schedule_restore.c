@@ -20,6 +20,7 @@ static enum restore_outcome restore_due(struct schedule *schedule, const struct 
     throttle_restore_due(schedule->throttle, message, scheduler->now_ms, &ticket);
     ticket.is_event |= progress->is_event;
     ticket.is_inherited = progress->is_inherited;
+    ticket.is_detached = progress->is_detached;
     ticket.inherited_silent_s = progress->inherited_silent_s;
     /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
     ticket.is_event |= outbox_qos(schedule->outboxes, scheduler->live.check->qos, subscription) > 0;

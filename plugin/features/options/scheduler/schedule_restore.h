@@ -22,6 +22,7 @@ struct saved_progress {
     bool is_event;                  /* a newer message must not replace it */
     bool has_ended;                 /* it is an alarm that was marked as ended (ended.h) */
     bool is_inherited;              /* as in struct throttle_ticket */
+    bool is_detached;               /* as in struct throttle_ticket */
     uint32_t inherited_silent_s;    /* as in struct throttle_ticket */
     bool was_joined;                /* scheduler_joins_by_rights held when it was saved */
     struct throttle_saved deferral; /* if it is not due */
