@@ -182,7 +182,7 @@ static void take_part(const char *text, size_t bytes) {
         wait_until(run.now_ms + (uint64_t)(what - '0') * MS_PER_S);
         take_message(text + 1, bytes - 1);
     } else if (what == '<') {
-        throttle_lost_since(run.throttle, 0);
+        throttle_lost_since(run.throttle, 0, THROTTLE_ANY_RECEIVER);
     } else if (what == '>') {
         throttle_lost(run.throttle, run.ticket.key);
     } else {

@@ -178,7 +178,7 @@ static void take_event(const char *event) {
     } else if (strcmp(event, "!qos0") == 0) {
         world.is_qos0 = true;
     } else if (strcmp(event, "!broken") == 0) {
-        throttle_lost_since(world.throttle, world.now_ms);
+        throttle_lost_since(world.throttle, world.now_ms, THROTTLE_ANY_RECEIVER);
     } else if (strcmp(event, "!merge") == 0) {
         merge();
     } else if (strcmp(event, "!denied") == 0) {

@@ -288,7 +288,7 @@ static void change_connection(struct session *session, const struct mosquitto *c
     for (struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
         struct schedule *schedule = s->state == SUBSCRIPTION_HELD ? scheduler_find(s) : NULL;
         if (schedule != NULL && is_broken) {
-            throttle_lost_since(schedule->throttle, dead_since_ms(client));
+            throttle_lost_since(schedule->throttle, dead_since_ms(client), schedule_receiver(session));
         }
         for (; schedule != NULL; schedule = schedule->predecessor) {
             filter_change_check_deserted(schedule);
