@@ -5,6 +5,7 @@
 counted    instructions of the whole broker for one change, without and with 1,000 retained positions
 disk       bytes that the broker writes for ten changes a second
 watchdogs  CPU time of an edit that keeps many watchdogs, against one that discards them. It fails beyond a limit
+rollout    CPU time for 100 workers to change a filter with 50,000 watchdogs. It fails beyond a limit
 """
 
 import argparse
@@ -22,6 +23,7 @@ SETTINGS = ['persistence true', 'plugin_opt_retained filter']
 CHANGES_PER_S = 10
 DAY_S = 86400
 WATCHDOG = 'silent:1h'
+MAX_ROLLOUT_S = 0.5
 
 
 def area(step: int) -> str:
@@ -113,8 +115,30 @@ def watchdogs(arguments: argparse.Namespace) -> None:
             sys.exit(f'the limit is {limit} times')
 
 
+def rollout_s(arguments: argparse.Namespace) -> float:
+    """The workers change the time and the condition, one after the other."""
+    n_workers, n_devices = (3, 10) if arguments.smoke else (100, 50000)
+    with ExitStack() as stack:
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, settings=SETTINGS)
+        workers = [broker.connect(f'w{i}', [f'$share/g/d/%2B?{WATCHDOG}'], persistent=True) for i in range(n_workers)]
+        broker.publish([message(f'd/{i}', reading(i, t=20)) for i in range(n_devices)])
+        start = broker.cpu_us()
+        for worker in workers:
+            worker.subscribe(['$share/g/d/%2B?silent:2h&.t>0'])
+        used_s = (broker.cpu_us() - start) / 1e6
+        broker.stop(signal.SIGKILL)
+    return used_s
+
+
+def rollout(arguments: argparse.Namespace) -> None:
+    used_s = min(rollout_s(arguments) for _ in range(1 if arguments.smoke else 3))
+    print(f'the rollout takes {used_s:.2f} s')
+    if used_s > MAX_ROLLOUT_S and not arguments.smoke:
+        sys.exit(f'the limit is {MAX_ROLLOUT_S} s')
+
+
 def main() -> None:
-    parts = {part.__name__: part for part in (counted, disk, watchdogs)}
+    parts = {part.__name__: part for part in (counted, disk, watchdogs, rollout)}
     arguments = prepare(__doc__, list(parts))
     for name in arguments.names:
         parts[name](arguments)

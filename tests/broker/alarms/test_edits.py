@@ -478,6 +478,34 @@ def test_the_last_worker_brings_the_watchdogs_that_only_its_login_may_read():
     assert site.devices(eve) == ['t/1', 't/2']
 
 
+@pytest.mark.parametrize('is_early', [True, False], ids=['before the rollout', 'during it'])
+def test_a_later_worker_brings_the_watchdogs_that_only_its_login_may_read(is_early):
+    """The third worker keeps the old group alive, but may not read the topic."""
+    site = Site(acl=TENANTS)
+    first, eve, _ = (site.add_client(f'w{i}', group(WATCH), user=user) for i, user in enumerate(['bob', 'eve', 'bob']))
+    if is_early:
+        site.report('t/1', t=1)
+    first.subscribe(group('silent:20s&.t>0'), 1)
+    if not is_early:
+        site.report('t/1', t=1)
+    first.leave()
+    eve.subscribe(group('silent:20s&.t>0'), 1)
+    site.wait(21)
+    assert site.devices(eve) == ['t/1']
+
+
+def test_a_later_worker_brings_the_watchdogs_that_its_group_has_inherited_meanwhile():
+    site = Site()
+    oldest = site.add_client('oldest', group('silent:20s&.t>1'))
+    site.report('t/0', t=5)
+    first, second, _ = (site.add_client(f'w{i}', group(WATCH)) for i in range(3))
+    first.subscribe(group('silent:20s&.t>0'), 1)
+    oldest.subscribe(group(WATCH), 1)
+    second.subscribe(group('silent:20s&.t>0'), 1)
+    site.wait(21)
+    assert site.devices(first, second) == ['t/0']
+
+
 def test_a_topic_that_has_become_hidden_joins_no_watchdog():
     site = Site(acl=ALLOW_ALL)
     client = site.add_client('c', f't/%23?{WATCH}')

@@ -94,6 +94,7 @@ static void merge(struct schedule *schedule, struct schedule *from, enum move_ca
     if (is_repeated && !brings_watchdogs) {
         return;
     }
+    schedule->edits.n_intakes++;
     schedule->merged_from = from->number;
     schedule->merged_at = from->scheduler->n_ticks;
     /* A moving schedule ends after the merge. Leave its keys out of the count, so that their copies fit the limit. */
@@ -133,6 +134,7 @@ bool group_merge_watchdog(const struct schedule *from, uint64_t key, struct sect
         return false;
     }
     make_room(schedule->outboxes, donor);
+    schedule->edits.n_intakes++;
     const uint64_t n_before = n_beyond_limit(schedule);
     const bool is_copied = throttle_merge_key(schedule->throttle, from->throttle, key, deferred_message_ref);
     warn_not_merged(schedule, n_beyond_limit(schedule) - n_before);
