@@ -14,7 +14,8 @@
  * refused if the default state file is missing, or if only the former file has the filter of a restored subscription.
  *
  * A database that was begun anew on purpose has the next generation, so its clients can subscribe without their former
- * filters. persist-sqlite has no mark to show that, so there we only log what the kept file has.
+ * filters. The mark of persist-sqlite has no generation (sqlite_mark.h). There, only a missing default state file refuses
+ * the start, and we log what the kept file has.
  */
 #ifndef PLUGIN_FORMER_FILES_H
 #define PLUGIN_FORMER_FILES_H

@@ -33,19 +33,19 @@ def start(lines, first=ACL, second=''):
     return PluginBroker(lines, files={'first': first, 'second': second})
 
 
-def jobs_of_two_workers(broker, second_user, **login):
+def jobs_of_two_workers(broker, second_user, topic='jobs/%23', **login):
     workers = [
-        broker.add_client('w1', '$share/g/jobs/%23?.n>=0', user='w1', **login),
-        broker.add_client('w2', '$share/g/jobs/%23?.n<100', user=second_user, **login),
+        broker.add_client('w1', f'$share/g/{topic}?.n>=0', user='w1', **login),
+        broker.add_client('w2', f'$share/g/{topic}?.n<100', user=second_user, **login),
     ]
     broker.add_client('device', **login).publish('jobs/a', *(b'{"n":%d}' % n for n in range(20)), qos=1)
     return sorted(int(message.payload[5:-1]) for worker in workers for message in worker.messages())
 
 
-@pytest.mark.parametrize('second_user', ['w2', 'blind'])
+@pytest.mark.parametrize('second_user, topic', [('w2', 'jobs/%23'), ('blind', 'jobs/a')])
 @pytest.mark.parametrize('loading', ONE_FILE)
-def test_each_job_runs_once(loading, second_user):
-    assert jobs_of_two_workers(start(ONE_FILE[loading]), second_user) == list(range(20))
+def test_each_job_runs_once(loading, second_user, topic):
+    assert jobs_of_two_workers(start(ONE_FILE[loading]), second_user, topic) == list(range(20))
 
 
 def test_each_job_runs_once_beside_the_password_plugin(tmp_path):

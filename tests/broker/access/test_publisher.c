@@ -334,17 +334,6 @@ static void test_write_rules_cannot_read_it(void) {
     CHECK(strstr(text_in(answer, "error"), reason) != NULL, "%s", text_in(answer, "error"));
 }
 
-/* Otherwise clients of other listeners could forge it. */
-static void test_it_is_for_all_listeners(void) {
-    struct broker *broker =
-        broker_new("per_listener_settings true\nlistener @PORT@ 127.0.0.1\nallow_anonymous true\n"
-                   "plugin " TEST_PLUGIN "\n" NO_STATE ON);
-    broker_expect_failure(broker);
-    CHECK(!broker_try_run(broker), "it starts");
-    CHECK(broker_log_count(broker, "plugin_opt_publisher needs the plugin for all clients") == 1,
-          "logged");
-}
-
 /* The broker also gives the hash 0 to clients that it has not registered (F41). */
 static void test_an_identifier_with_the_hash_0_forges_nothing(void) {
     static const char id[] = "ekanioeea";
@@ -387,7 +376,6 @@ int main(int argc, char **argv) {
         TEST(test_bridges),
         TEST(test_bridges_cannot_bring_it),
         TEST(test_write_rules_cannot_read_it),
-        TEST(test_it_is_for_all_listeners),
         TEST(test_an_identifier_with_the_hash_0_forges_nothing),
         TEST(test_read_rules_hold_for_restored_wills),
     };

@@ -10,10 +10,10 @@ from connection import PATIENCE_S
 from plugin_broker import PLUGIN, PluginBroker
 
 LOAD = f'global_plugin {PLUGIN}\n'
-FOR_LISTENER = f'per_listener_settings true\nlistener PORT 127.0.0.1\nplugin {PLUGIN}\n'
+LISTENER = 'listener PORT 127.0.0.1\n'
+FOR_LISTENERS = 'it is loaded for listeners'
 FILES = {
     'broken.json': '{"rules":',
-    'rules.json': '{"rules": [{"name": "r", "topic": "r", "read": "a = 1"}]}',
     'acl': '',
     'damaged.jsonl': 'no state file\n',
 }
@@ -29,12 +29,8 @@ REFUSALS = {
         'global_plugin {plugins}/mosquitto_acl_file.so\nplugin_opt_acl_file acl\n' + LOAD,
         'is loaded before it',
     ),
-    'rules for a listener': (FOR_LISTENER + 'plugin_opt_config_file rules.json\n', 'rules need'),
-    'publisher for a listener': (FOR_LISTENER + 'plugin_opt_publisher true\n', 'plugin_opt_publisher needs'),
-    'with control': (
-        FOR_LISTENER + 'plugin_opt_publisher true\nplugin_opt_control true\n',
-        'plugin_opt_publisher needs',
-    ),
+    'per_listener_settings': (f'per_listener_settings true\n{LISTENER}plugin {PLUGIN}\n', FOR_LISTENERS),
+    'plugin_use': (f'plugin_load ours {PLUGIN}\n{LISTENER}plugin_use ours\n', FOR_LISTENERS),
 }
 
 
@@ -65,3 +61,5 @@ def test_a_refused_start_with_saved_sessions(refusal):
     broker.start()
     broker.publisher.publish('t', b'{"a":1}', qos=1)
     assert [len(broker.add_client(name).messages()) for name in ('filtered', 'plain')] == [1, 2]
+    broker.publisher.publish('s', b'{"a":1}', b'{"a":9}', qos=1)
+    assert [message.payload for message in broker.add_client('filtered').messages()] == [b'{"a":9}']
