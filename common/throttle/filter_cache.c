@@ -3,6 +3,7 @@
 
 #include "common/throttle/aggregate.h"
 #include "common/throttle/sample.h"
+#include "filter/host_evidence.h"
 
 #include <stdlib.h>
 
@@ -20,6 +21,9 @@ bool filter_cache_reserve(struct sf_filter *filter) {
         [CACHED_UPDATES] =
             words_for(sizeof(struct sf_comparison_update)) * sf_comparison_words(delivery),
         [CACHED_LACKING] = sf_comparison_words(delivery),
+        [CACHED_EVIDENCE] =
+            sf_delivery_needs_evidence(delivery) ? words_for(sizeof(struct sf_evidence)) : 0,
+        [CACHED_NAMES] = delivery->may_omit ? words_for(sizeof(struct sf_names)) : 0,
         [CACHED_READINGS] =
             sf_delivery_n_aggregates(delivery) > 0 ? words_for(sizeof(struct readings)) : 0,
         [CACHED_SPIKE] =

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/features/options/alarms/ended.h"
 
-#include "common/throttle/alarm_news.h"
+#include "common/throttle/recovery.h"
 #include "plugin/core/broker/property_size.h"
 #include "plugin/core/broker/user_property.h"
 #include "plugin/features/options/alarms/denied_alarms.h"
@@ -28,26 +28,24 @@ void ended_unmark_all(struct schedule *schedule) {
     schedule->mark_epoch = schedule->mark_epoch % UINT32_MAX + 1;
 }
 
-/* A bridge that reconnects brings a dead sensor's retained messages again. A retained message ends a silence only if it
- * replaces the alarm's payload. */
 static bool may_be_old(const struct schedule *schedule, const struct deferred_message *alarm,
                        const struct throttle_message *message) {
-    return schedule->options->silent_s > 0 && message->is_retained &&
-           (strcmp(alarm->text, message->topic) != 0 ||
-            sf_text_equal(deferred_message_payload(alarm), (struct sf_text){message->payload, message->payload_bytes}));
+    const struct recovery_alarm own = {{alarm->text, alarm->topic_bytes}, deferred_message_payload(alarm)};
+    return recovery_may_be_old(schedule->options, own, message);
 }
 
 /* Apply the news of a message to the schedule's alarms of one key, from the newest to the oldest. NEWS_MAY_BE_BACK
  * concerns only the newest, because that one arrives last. */
 static void update_key(struct schedule *schedule, struct pending *alarm, const struct throttle_message *message,
-                       enum alarm_news news) {
+                       enum recovery_news news) {
     for (size_t i = 0; alarm != NULL && i < MAX_OF_KEY; i++, alarm = alarm->older) {
         if (alarm->schedule != schedule || alarm->message == NULL || alarm->ticket.is_inherited) {
             continue;
         }
         if (strcmp(alarm->message->text, message->topic) != 0) {
             alarm->mark_epoch = 0; /* access control may deny the key's next alarm on that other topic */
-        } else if (news == NEWS_ENDED && !ended_is_marked(alarm) && !may_be_old(schedule, alarm->message, message)) {
+        } else if (news == NEWS_RECOVERED && !ended_is_marked(alarm) &&
+                   !may_be_old(schedule, alarm->message, message)) {
             alarm->mark_epoch = schedule->mark_epoch;
         } else {
             if (news == NEWS_MAY_BE_BACK) {
@@ -100,11 +98,11 @@ void ended_take(struct schedule *schedule, struct throttle_message *message, enu
     if (newest == NULL && sent_alarms_find(schedule, key) == NULL) {
         return;
     }
-    const enum alarm_news news = alarm_news_of(schedule->throttle, message, truth, answer);
+    const enum recovery_news news = recovery_news_of(schedule->throttle, message, truth, answer);
     if (newest != NULL && may_have_marks(schedule)) {
         update_key(schedule, newest, message, news);
     }
-    if (news == NEWS_ENDED || alarm_is_cleared(schedule->throttle, message, answer, ticket)) {
+    if (news == NEWS_RECOVERED || recovery_is_on_record(schedule->throttle, message, answer, ticket)) {
         prevent_repeat(schedule, key, message);
     }
 }

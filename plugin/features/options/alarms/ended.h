@@ -7,7 +7,7 @@
  * believe that the door is open. So we *mark* such an alarm: it is sent with the User Property alarm_ended=true.
  *
  * Clients may ignore marked alarms, so a false mark is a lost alarm. One live message on the alarm's topic must prove
- * the end by itself (common/throttle/alarm_news.h). The mark is removed whenever the condition may be back without a
+ * the end by itself (common/throttle/recovery.h). The mark is removed whenever the condition may be back without a
  * new alarm to follow. A subscription under a `read` rule gets no marks: the rule could hide the message with which the
  * condition returns, or deny an alarm for its mark. Nor has an alarm of a former filter a mark: the present filter may
  * have other keys, or none, and cannot tell when that condition is back.
