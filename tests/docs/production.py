@@ -30,6 +30,19 @@ ON, OFF = manual.code_spans(WAY_BACK)
 SWITCH_ON = SWITCH_OFF.replace(OFF, ON)
 
 
+def with_local_plugins(configuration, plugin=PLUGIN):
+    lines = re.sub(r'/usr/\S+/mosquitto_subscription_filter.so', plugin, configuration)
+    return re.sub(r'(?<=global_plugin )/usr/\S+(?=/mosquitto_\w+_file.so)', os.environ['MOSQUITTO_PLUGINS'], lines)
+
+
+def without_access_control(configuration):
+    return re.sub(r'(?m)^global_plugin .*_file.so\nplugin_opt_.*\n', '', configuration)
+
+
+def without_our_plugin(configuration):
+    return re.sub(r'(?m)^global_plugin .*subscription_filter.so\n(plugin_opt_.*\n)*', '', configuration)
+
+
 class Site:
     def __init__(self, setting='', configuration=PLAIN, plugin=PLUGIN):
         self.broker = Broker('', 'mosquitto.db')
@@ -38,7 +51,7 @@ class Site:
         self.settings = self.data / 'subscription-filter-settings.json'
         for folder in self.etc, self.data, self.folder / 'root':
             folder.mkdir(parents=True)
-        lines = re.sub(r'/usr/\S+', plugin, self.localize(configuration))
+        lines = with_local_plugins(self.localize(configuration), plugin)
         lines = lines.replace('listener 1883\n', f'listener 0 {self.broker.address}\n', 1)
         self.broker.configuration = lines.replace('\n\n', f'\n{setting}\n', 1) + 'log_dest stdout\nlog_dest stderr\n'
         self.add_rights(manual.example('operations-acl'))

@@ -5,6 +5,7 @@ It also moves that broker to dynamic security, as docs/reference/access-control.
 import itertools
 import json
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -328,7 +329,8 @@ def use_dynamic_security(shop, allow=True, **rights):
         pytest.skip("Mosquitto's source is missing")
     path = shop.folder / 'dynamic-security.json'
     shutil.copy(MIGRATE, shop.folder)  # it writes beside itself
-    (shop.etc / 'mosquitto.conf').write_text(shop.broker.configuration)
+    as_settings = re.sub(r'global_plugin .*_file.so\nplugin_opt_', '', shop.broker.configuration)
+    (shop.etc / 'mosquitto.conf').write_text(as_settings)
     plugin = os.environ['MOSQUITTO_PLUGINS'] + '/mosquitto_dynamic_security.so'
     shop.run(
         f'{shlex.quote(sys.executable)} {MIGRATE.name} --acl-file /etc/mosquitto/acl --pw-file /etc/mosquitto/passwords '

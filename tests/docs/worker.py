@@ -15,7 +15,7 @@ import pytest
 from brokers import Mosquitto
 from cases import skip_without, to_close
 from connection import PATIENCE_S, Connection
-from production import FOR_WORKERS, PATH, PLUGIN
+from production import FOR_WORKERS, PATH, with_local_plugins, without_access_control
 from stage import ROOT, Log, Process, new_folder, new_port
 
 MODULES = ROOT / '.deps/mqttjs/node_modules'
@@ -125,8 +125,8 @@ class Site(Process):
         self.start()
 
     def start(self):
-        lines = re.sub(r'/usr/\S+', PLUGIN, self.configuration.replace('/var/lib/mosquitto', str(self.folder)))
-        lines = re.sub('(?m)^(listener|allow_anonymous|password_file|acl_file) .*', '', lines)
+        lines = with_local_plugins(self.configuration.replace('/var/lib/mosquitto', str(self.folder)))
+        lines = re.sub('(?m)^(listener|allow_anonymous) .*', '', without_access_control(lines))
         lines += f'allow_anonymous true\nset_tcp_nodelay true\nlistener 0 socket\nlistener {self.port} 127.0.0.1\n'
         broker = Mosquitto(self.folder, lines + self.more_lines)
         self.watch(broker, broker.stdout)

@@ -76,7 +76,7 @@ def check_production(machine):
     """With logins and an ACL, across a backup and its restore. The plugin is where `meson install` puts it."""
     machine.run('cd /usr; sudo cp --parents lib/*/mosquitto/mosquitto_subscription_filter.so local')
     machine.run(f'sudo rm {BROKER_CONF}')
-    machine.append(BROKER_CONF, manual.example('operations-configuration').replace('/usr/', '/usr/local/'))
+    machine.append(BROKER_CONF, manual.example('operations-configuration').replace('/usr/', '/usr/local/', 1))
     machine.append('/etc/mosquitto/acl', manual.example('operations-acl'))
     files = manual.example('operations-files').replace('mosquitto_passwd', 'mosquitto_passwd -b')
     machine.run(files.replace('$user;', '$user PASSWORD;'))
