@@ -257,6 +257,7 @@ def test_alarm_reaches_an_automation(topic, filter, device):
     says('#uses', 'Alarms that come while Home Assistant is down are lost')
     assert not texts('[data-name="Default filter"]')
     says('[data-name="1. Bridge"] a', 'configuration for alarms')
+    says('[data-name="1. Bridge"]', 'check_retain_source false')
     bridge = copy('1. Bridge')
     assert f'address 127.0.0.1:{broker.port}\n' in bridge
     browser.send('POST', '/refresh')  # the parts of two visits fit together
