@@ -188,12 +188,12 @@ static void test_unsubscribing_takes_any_expression_or_none(void) {
     } rows[] = {
         {"t?x=1", "t", 0},
         {"t?x=1", "t?x=1", 0},
-        {"t?x=1", "t?y=2", 0},
-        {"t?x=1", "t?sql:this ( is not a filter", 0},
+        {"t?x=1", "t?y=2", 0x11},
+        {"t?x=1", "t?sql:this ( is not a filter", 0x11},
         {"t?x=1", "t?", 0},
-        {"t?x=1", "t?%00", 0},
-        {"t?x=1", "t??", 0},
-        {"t", "t?x=1", 0},
+        {"t?x=1", "t?%00", 0x11},
+        {"t?x=1", "t??", 0x11},
+        {"t", "t?x=1", 0x11},
         {"t?x=1", "u?x=1", 0x11},
         {"t?x=1", "?x=1", 0x11},
         {"t?x=1", "t%3Fx=1", 0x11},
@@ -243,13 +243,14 @@ static void test_unsubscribing_several_entries_at_once(void) {
     }
     unsigned char packet[64] = {0, 9, 0}; /* packet identifier, no properties */
     size_t bytes = add_text(packet, 3, "a");
-    bytes = add_text(packet, bytes, "b?other<3");
-    bytes = add_text(packet, bytes, "c?x=1");
+    bytes = add_text(packet, bytes, "b?kv:x=1");
+    bytes = add_text(packet, bytes, "c");
+    bytes = add_text(packet, bytes, "d?x=2");
     bytes = add_text(packet, bytes, "none?x=1");
     raw_send_packet(raw, RAW_UNSUBSCRIBE | 2, packet, bytes);
     const struct raw_packet *answer = raw_expect(raw, RAW_UNSUBACK);
-    static const unsigned char codes[] = {0, 0, 0, 0x11};
-    CHECK(answer->bytes == 3 + 4 && memcmp(answer->body + 3, codes, 4) == 0,
+    static const unsigned char codes[] = {0, 0, 0, 0x11, 0x11};
+    CHECK(answer->bytes == 3 + sizeof codes && memcmp(answer->body + 3, codes, sizeof codes) == 0,
           "UNSUBACK of %zu bytes", answer->bytes);
     publish_user(writer, "a", USER("x", "1"));
     publish_user(writer, "b", USER("x", "1"));

@@ -139,7 +139,7 @@ static void test_replacing_a_filter_moves_the_member(void) {
 }
 
 static void test_unsubscribe(void) {
-    static const char *const texts[] = {"$share/g/t", "$share/g/t?x=1", "$share/g/t?something else",
+    static const char *const texts[] = {"$share/g/t", "$share/g/t?x=1", "$share/g/t?kv: x = 1",
                                         "$share/g/t?"};
     for (size_t i = 0; i < N_ROWS(texts); i++) {
         struct broker *broker = broker_start(PLUGIN NO_STATE);

@@ -7,9 +7,6 @@ import pytest
 from prefix_broker import NO_SUBSCRIPTION, REFUSED, PrefixBroker
 from process import STORES
 
-NOTES = '$SYS/broker/subscription-filter/notes/c'
-ENDED = 'it has ended, although the UNSUBSCRIBE named another filter'
-
 # A member's string, and what it gets of the values 1, 2 and 3.
 MEMBERS = {
     '$share/g/?.v>1/t': [('?.v>1/t', 2), ('?.v>1/t', 3)],
@@ -126,57 +123,3 @@ def test_a_prefix_outside_a_group_stays_although_it_is_not_repeated():
     client.subscribe('?.v=3/t', 1)
     broker.wait(3600)
     assert arrivals(broker, client) == [('?.v=1/t', 1), ('?.v=3/t', 3)]
-
-
-# ---- unsubscribing from the old string ----
-
-
-def notes_on_unsubscribing(broker, client, text):
-    broker.wait(1)
-    client.messages()
-    assert client.unsubscribe(text) == 0
-    broker.settle()
-    return [message.payload.decode() for message in client.messages()]
-
-
-@pytest.mark.parametrize('spelling', ['t?{}', '$share/?{}/t', '$share/g/t?{}', '$share/g?{}/t'])
-@pytest.mark.parametrize('new', ['.v>2', None], ids=['edited', 'dropped'])
-def test_unsubscribing_from_the_old_filter_ends_the_new_subscription_with_a_note(spelling, new):
-    broker = PrefixBroker()
-    old, bare = spelling.format('.v>1'), '$share/g/t' if '/g' in spelling else 't'
-    client = reconnect(broker, broker.client(NOTES, old))
-    client.subscribe(spelling.format(new) if new else bare, 1)
-    [note] = notes_on_unsubscribing(broker, client, old)
-    assert ENDED in note and ('.v>2' in note) == (new is not None)
-    assert ENDED in broker.log()
-    assert arrivals(broker, client) == []
-
-
-def test_unsubscribing_from_the_same_filter_or_from_none_gets_no_note():
-    broker = PrefixBroker(config={'subscriptions': [{'name': 'd', 'topic': 'default', 'filter': '.v>5'}]})
-    client = broker.client(NOTES)
-    for subscribed, named in [
-        ('t?.v>1', 't?.v>1'),
-        ('t?.v>1', 't'),
-        ('t?.v>1', '$share/?kv: .v > 1/t'),
-        ('t?.a=1&.b=2', 't?.b=2&.a=1'),
-        ('t?every:60s', 't?every:1m'),
-        ('?.v>1/t', '?.v>1/t'),
-        ('$share/g/t?.v>1', '$share/g/t'),
-        ('$share/g/t?sql:TRUE', '$share/g/t?sql:TRUE'),
-        ('$share/g/t', '$share/g/t?sql:TRUE'),
-        ('default', 'default'),
-    ]:
-        client.subscribe(subscribed, 1)
-        assert notes_on_unsubscribing(broker, client, named) == [], (subscribed, named)
-
-
-def test_no_note_blames_a_client_whose_filter_the_operator_has_switched_off():
-    broker = PrefixBroker('plugin_opt_enabled deliver\n')
-    assert notes_on_unsubscribing(broker, broker.client(NOTES, 't?.v>1'), 't?.v>1') == []
-
-
-def test_with_notes_none_the_log_is_silent():
-    broker = PrefixBroker('plugin_opt_notes none\n')
-    assert broker.client('t?.v>2').unsubscribe('t?.v>1') == 0
-    assert ENDED not in broker.new_log()

@@ -44,10 +44,10 @@ static void test_it_is_the_same_subscription(void) {
         const char *first, *second, *unsubscribed;
     } rows[] = {
         {"t?x=1", "$share/?x=2/t", "t"},
-        {"$share/?x=1/t", "t?x=2", "$share/?anything/t"},
+        {"$share/?x=1/t", "t?x=2", "$share/?x=2/t"},
         {"t", "$share/?x=2/t", "$share/?x=2/t"},
         {"$share/g/t?x=1", "$share/g?x=2/t", "$share/g/t"},
-        {"$share/g?x=1/t", "$share/g/t?x=2", "$share/g?anything/t"},
+        {"$share/g?x=1/t", "$share/g/t?x=2", "$share/g?x=2/t"},
         {"$share/g/t", "$share/g?x=2/t", "$share/g/t?x=2"},
     };
     struct broker *broker = start_plugin("");

@@ -55,6 +55,15 @@ static json_t *read_names(enum side side) {
     return names;
 }
 
+void allow_check(const char *access, const char *topic) {
+    char path[256];
+    snprintf(path, sizeof path, "%s/asked", broker_dir(run.brokers[PLAIN]));
+    FILE *file = fopen(path, "ae");
+    REQUIRE(file != NULL, "%s cannot be written", path);
+    fprintf(file, "%s -\t-\t%s\n", access, topic);
+    fclose(file);
+}
+
 void compare_checks(void) {
     json_t *without = read_names(PLAIN);
     json_t *with = read_names(FILTERING);
