@@ -81,7 +81,7 @@ function comparedNames(filter) {
     const {conditions, dialect} = partsOf(filter);
     return conditions
         .flatMap((condition) => comparisonIn(condition, dialect)?.name ?? [])
-        .filter((name) => /^([.[]|\$payload$)/.test(name) && !/\[[*\d]/.test(name));
+        .filter((name) => /^([.[]|\$payload$)/.test(name) && !/\[[-*\d]/.test(name));
 }
 
 /**

@@ -40,8 +40,14 @@ static const struct {
 
 static void put_index(struct generator *g) {
     bool is_any = gen_chance(g, 40);
-    gen_put(g, !is_any && gen_spell_chance(g, 10) ? "[0" : "[");
-    gen_put(g, is_any ? "*" : gen_chance(g, 70) ? "0" : "1");
+    bool is_from_end = !is_any && gen_chance(g, 30);
+    gen_put(g, is_from_end ? "[-" : "[");
+    gen_put(g, !is_any && gen_spell_chance(g, 10) ? "0" : "");
+    if (is_from_end) {
+        gen_put(g, gen_chance(g, 70) ? "1" : "2");
+    } else {
+        gen_put(g, is_any ? "*" : gen_chance(g, 70) ? "0" : "1");
+    }
     gen_put(g, "]");
 }
 

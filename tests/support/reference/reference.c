@@ -161,7 +161,10 @@ void ref_add_step(struct ref_filter *filter, struct ref_node *node, struct ref_s
     if (n > 32) {
         filter->codes |= REF_CODE(SF_E_NAME);
     }
-    if (step.value.text != NULL && ++filter->n_searches > SF_MAX_SEARCHES) {
+    if (step.is_from_end && step.index == 0) {
+        filter->codes |= REF_CODE(SF_E_NAME);
+    }
+    if ((step.value.text != NULL || step.is_from_end) && ++filter->n_searches > SF_MAX_SEARCHES) {
         filter->codes |= REF_CODE(SF_E_LIMIT);
     }
     *link = ref_allocate(filter, sizeof step);
@@ -198,6 +201,10 @@ static void parse_step(struct ref_filter *filter, struct ref_node *node, struct 
         step.name = parse_side(filter, inside.text, colon, "'\"-0123456789");
         step.value = parse_side(filter, colon + 1, last, "'\"");
     } else if (step.is_index) {
+        step.is_from_end = fine && inside.text[0] == '-';
+        if (step.is_from_end) {
+            inside = (struct ref_text){inside.text + 1, inside.bytes - 1};
+        }
         fine =
             fine && inside.bytes <= 10 && inside.text[inside.bytes - 1] == ']' && inside.bytes > 1;
         step.is_any = fine && inside.bytes == 2 && inside.text[0] == '*';
