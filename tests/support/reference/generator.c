@@ -306,7 +306,21 @@ static struct ref_text text_of(const char *text) {
 }
 
 static struct ref_text random_value(uint64_t *state) {
-    switch (test_random(state) % 9) {
+    static const char *const arrays[] = {"[]",
+                                         "[5]",
+                                         "[0, 1.0,-1]",
+                                         "[\"a\",\"x\"]",
+                                         "[\"\\u0061b\",null]",
+                                         "[\"5\",\"\",true]",
+                                         "[[5],[ ],{\"a\":1}]",
+                                         "[nan,2] ",
+                                         "[null]",
+                                         "[a]",
+                                         "[5",
+                                         "[5] x"};
+    switch (test_random(state) % 10) {
+    case 9:
+        return text_of(arrays[test_random(state) % COUNT(arrays)]);
     case 8:
         return text_of(gen_times[test_random(state) % GEN_N_TIMES]);
     case 0:
