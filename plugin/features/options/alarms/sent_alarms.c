@@ -42,7 +42,7 @@ static void unlink_topic(struct sent_alarm *sent, struct map *by_topic) {
     pending_set_pair(by_topic, pending_pair(sent->schedule, sent->topic_hash), list);
 }
 
-static void report(const struct sent_alarm *sent) {
+void sent_alarms_report(const struct sent_alarm *sent) {
     const struct alarm_observer *observer = &sent->schedule->outboxes->observer;
     if (observer->on_sent != NULL) {
         observer->on_sent(observer->user, sent);
@@ -51,7 +51,7 @@ static void report(const struct sent_alarm *sent) {
 
 void sent_alarms_report_all(const struct schedule *schedule) {
     for (const struct sent_alarm *sent = schedule->sent_alarms; sent != NULL; sent = sent->next_sibling) {
-        report(sent);
+        sent_alarms_report(sent);
     }
 }
 
@@ -75,10 +75,10 @@ static struct sent_alarm *add(struct schedule *schedule, enum sent_state state, 
     sent->ticket.key = key;
     pending_set_pair(&all->by_key, pending_pair(schedule, key), sent);
     DL_APPEND2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
-    if (schedule_has_per(schedule) || ticket->is_detached) {
+    if (ticket->label == LABEL_NONE && (schedule_has_per(schedule) || ticket->is_detached)) {
         link_topic(sent, &all->by_topic);
     }
-    report(sent);
+    sent_alarms_report(sent);
     return sent;
 }
 
@@ -106,7 +106,7 @@ void sent_alarms_drop(struct sent_alarm *sent) {
     }
     charge_refund(&sent->charge);
     sent->message = NULL;
-    report(sent);
+    sent_alarms_report(sent);
     if (sent->topic_hash != 0) {
         unlink_topic(sent, &all->by_topic);
     }
@@ -164,13 +164,14 @@ bool sent_alarms_may_be_mistaken(const struct schedule *schedule) {
 /* The broker has saved its queues since the alarm left. */
 static void end_unsaved(struct sent_alarms *all, struct sent_alarm *sent) {
     const bool is_for_crash = may_lose_prefix(sent->schedule);
-    if (sent->ticket.is_detached || (!is_for_crash && sent->identity == 0)) { /* nothing would end a detached one */
+    const bool can_end = !sent->ticket.is_detached && sent->ticket.label <= LABEL_REPEATED;
+    if (!can_end || (!is_for_crash && sent->identity == 0)) {
         sent_alarms_drop(sent);
         return;
     }
     if (!is_for_crash && !sent->is_only_for_doubt) {
         sent->is_only_for_doubt = true;
-        report(sent);
+        sent_alarms_report(sent);
     }
     sent->save = all->saves->number;
     DL_DELETE(all->unsaved, sent);
@@ -219,8 +220,14 @@ static void look_for_saves(struct sent_alarms *all, uint64_t order) {
     }
 }
 
-static bool is_worth_keeping(const struct schedule *schedule) {
-    return schedule->outboxes->sent.saves != NULL || sent_alarms_may_be_mistaken(schedule);
+/* A copy with a label shares its message with no other. */
+static bool may_be_mistaken(const struct pending *copy) {
+    return copy->ticket.label == LABEL_NONE && sent_alarms_may_be_mistaken(copy->schedule);
+}
+
+static bool is_worth_keeping(const struct pending *copy) {
+    return (copy->schedule->outboxes->sent.saves != NULL && copy->ticket.label != LABEL_REPEATED) ||
+           may_be_mistaken(copy);
 }
 
 /* NULL: out of memory. */
@@ -251,7 +258,7 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     struct schedule *schedule = copy->schedule;
     struct outboxes *outboxes = schedule->outboxes;
     struct sent_alarms *all = &outboxes->sent;
-    if (!schedule->has_alarms || qos == 0 || !is_worth_keeping(schedule) || copy->has_ended ||
+    if (!schedule->has_alarms || qos == 0 || !is_worth_keeping(copy) || copy->has_ended ||
         pending_newest_own(schedule, copy->ticket.key) != copy ||
         sent_alarms_find_denied(schedule, copy->ticket.key) != NULL) {
         return;
@@ -271,7 +278,7 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
                                 &outboxes->host.all);
         return;
     }
-    sent->identity = sent_alarms_may_be_mistaken(schedule) ? copy->handover.identity : 0;
+    sent->identity = may_be_mistaken(copy) ? copy->handover.identity : 0;
     trim(outboxes);
 }
 

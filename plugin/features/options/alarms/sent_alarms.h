@@ -14,6 +14,8 @@
  * A restored alarm waits here for its client, because as a pending copy it would hold up newer alarms. In a share
  * group, which has no one client to wait for, it becomes a pending copy at once.
  *
+ * With `resolve`, the key is the alarm's ID. So its end replaces its start here, and is kept in the same way.
+ *
  * These alarms never take the place of a watchdog or another message. They count neither against the limits of delivery
  * options, nor against the broker's memory_limit. Instead, the oldest unsaved ones are forgotten when they are too
  * many, or take more than half of the memory that those limits leave free.
@@ -100,7 +102,8 @@ struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t ke
 /* The same, but only if it is a denied one. */
 struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key);
 
-/* Tell the alarm observer about all sent alarms of a schedule. */
+/* Tell the alarm observer about one sent alarm, or about all of a schedule. */
+void sent_alarms_report(const struct sent_alarm *sent);
 void sent_alarms_report_all(const struct schedule *schedule);
 
 /* Forget an alarm. NULL is allowed. */

@@ -8,7 +8,7 @@
  * condition, because newer messages may have failed the old one.
  *
  * The new filter *inherits* the alarms. They keep the User Property "silent" of the filter that has raised them, and the
- * new filter cannot mark them as ended (ended.h), because its condition may be another one.
+ * new filter cannot mark them as ended (ended.h), because its condition may be another one. edits.h has the rest.
  *
  * An edit has three forms. With topic?filter or a default filter, the subscription stays, and so can its schedule:
  *

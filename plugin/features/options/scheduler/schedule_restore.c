@@ -5,6 +5,7 @@
 #include "plugin/core/broker/broker.h"
 #include "plugin/core/model/subscriptions.h"
 #include "plugin/features/options/alarms/ended.h"
+#include "plugin/features/options/alarms/labels.h"
 #include "plugin/features/options/alarms/sent_alarms.h"
 #include "plugin/features/options/outbox/confirm.h"
 #include "plugin/features/options/outbox/ordering.h"
@@ -52,6 +53,49 @@ static enum restore_outcome restore_due(struct schedule *schedule, const struct 
     return RESTORE_OK;
 }
 
+/* A copy with a label is always sent: a queued message with the same payload may have another. A crash can leave lines
+ * that newer ones have outdated, so nothing may follow an end, and no alarm may outlive it. false: out of memory. */
+static bool restore_labelled(struct schedule *schedule, struct throttle_message *message,
+                             const struct saved_progress *progress) {
+    struct scheduler *scheduler = schedule->scheduler;
+    const uint64_t id = progress->alarm.id;
+    if (labels_has_end(schedule, id)) {
+        return true;
+    }
+    struct throttle_ticket raised = {0};
+    if (label_is_end(progress->label) || progress->label == LABEL_FIRING_EDITED) {
+        alarm_drop(alarm_with_id(schedule, id));
+        labels_resend_start(schedule, id);
+    } else if (!progress->alarm.is_edited) {
+        throttle_restore_due(schedule->throttle, message, scheduler->now_ms, &raised);
+    }
+    struct throttle_ticket ticket = labels_ticket(id, progress->label, raised.key);
+    ticket.is_inherited = progress->is_inherited;
+    ticket.inherited_silent_s = progress->inherited_silent_s;
+    if (progress->stage == SAVED_SENT && pending_newest_own(schedule, id) == NULL) {
+        return sent_alarms_restore(schedule, &ticket, &scheduler->live);
+    }
+    struct deferred_message *packed = live_message_pack(&scheduler->live);
+    return packed != NULL && ordering_due(schedule, &ticket, packed) != NULL;
+}
+
+/* Restore what only `resolve` and `while` write. */
+static enum restore_outcome restore_resolving(struct schedule *schedule, struct throttle_message *message,
+                                              const struct saved_progress *progress) {
+    if (schedule->alarm_outbox == NULL || (progress->stage != SAVED_ROLLBACK && progress->alarm.id == 0)) {
+        return RESTORE_DAMAGED;
+    }
+    bool is_restored;
+    if (progress->stage == SAVED_ROLLBACK) {
+        is_restored = edits_restore_rollback(schedule, message, progress->alarm.is_edited);
+    } else if (progress->stage == SAVED_ACTIVE) {
+        is_restored = edits_restore_alarm(schedule, message, &progress->alarm);
+    } else {
+        is_restored = restore_labelled(schedule, message, progress);
+    }
+    return is_restored ? RESTORE_OK : RESTORE_NO_MEMORY;
+}
+
 static enum restore_outcome restore_deferred(struct schedule *schedule, struct throttle_message *message,
                                              const struct throttle_saved *saved) {
     struct scheduler *scheduler = schedule->scheduler;
@@ -96,6 +140,9 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
         schedule_describe(schedule, subscription, content, check, number, FROM_PUBLISHER);
     message->may_exceed_limit = schedule->has_alarms;
     scheduler->live.budget = schedule->has_alarms ? &scheduler->restored : &scheduler->outboxes.host.all;
+    if (saved_progress_is_resolving(&progress)) {
+        return restore_resolving(schedule, message, &progress);
+    }
     if (progress.stage == SAVED_NOT_DUE) {
         return restore_deferred(schedule, message, &progress.deferral);
     }

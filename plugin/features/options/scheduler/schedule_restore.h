@@ -9,15 +9,18 @@
 #ifndef PLUGIN_SCHEDULE_RESTORE_H
 #define PLUGIN_SCHEDULE_RESTORE_H
 
+#include "plugin/features/options/alarms/edits.h"
 #include "plugin/features/options/scheduler/scheduler.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 /* How far a saved message had come before the restart. SAVED_MAY_BE_QUEUED: it is an alarm that the broker's saved
- * queue may have too. SAVED_SENT: it is one of sent_alarms.h. */
+ * queue may have too. SAVED_SENT: it is one of sent_alarms.h. The last two: it belongs to an active alarm or a rollback. */
 struct saved_progress {
-    enum { SAVED_NOT_DUE, SAVED_DUE, SAVED_MAY_BE_QUEUED, SAVED_SENT } stage;
+    enum { SAVED_NOT_DUE, SAVED_DUE, SAVED_MAY_BE_QUEUED, SAVED_SENT, SAVED_ACTIVE, SAVED_ROLLBACK } stage;
+    enum alarm_label label;
+    struct saved_alarm alarm;       /* with a label, only its id counts. is_edited counts for a rollback too */
     bool is_never_handed;           /* it is an alarm that the broker has never had */
     bool is_event;                  /* a newer message must not replace it */
     bool has_ended;                 /* it is an alarm that was marked as ended (ended.h) */
@@ -27,6 +30,12 @@ struct saved_progress {
     bool was_joined;                /* scheduler_joins_by_rights held when it was saved */
     struct throttle_saved deferral; /* if it is not due */
 };
+
+/* Whether only `resolve` or `while` can have written the line. It counts under any filter with alarms: a crash can come
+ * before the state file has the lines of an edit, and the client still needs its ends then. */
+static inline bool saved_progress_is_resolving(const struct saved_progress *progress) {
+    return progress->label != LABEL_NONE || progress->stage == SAVED_ACTIVE || progress->stage == SAVED_ROLLBACK;
+}
 
 enum restore_outcome {
     RESTORE_OK,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/features/options/scheduler/schedule_save.h"
 
+#include "plugin/features/options/alarms/active.h"
+#include "plugin/features/options/alarms/rollbacks.h"
 #include "plugin/features/options/alarms/sent_alarms.h"
 
 struct saving {
@@ -15,13 +17,14 @@ static void save_deferred(void *user, uint64_t key, const void *message, uint64_
 
 /* Whether an orderly stop must save a pending copy. The broker saves its queues itself, so a handed copy is saved only
  * in two cases. It may have been dropped, and has QoS 0, is an alarm or is retained state. Or it is an alarm of a share
- * group, whose member may not come back. */
+ * group, whose member may not come back. A copy with a label is always saved, because others may have to follow it. */
 static bool must_be_saved(const struct pending *pending) {
     const struct schedule *schedule = pending->schedule;
     if (pending->duty != PENDING_OWED) {
         return false;
     }
-    if (!pending_is_handed(pending) || (schedule->has_alarms && schedule->group != NULL)) {
+    if (!pending_is_handed(pending) || pending->ticket.label != LABEL_NONE ||
+        (schedule->has_alarms && schedule->group != NULL)) {
         return true;
     }
     return (pending->handover.qos == 0 || schedule->has_alarms || pending->ticket.is_mirrored) &&
@@ -49,4 +52,12 @@ void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_sa
     save_pending(schedule->copies.handed, &saving);
     save_pending(schedule->copies.unsent, &saving);
     throttle_save(schedule->throttle, now_ms, save_deferred, &saving);
+    for (const struct alarm *alarm = schedule->alarms; alarm != NULL; alarm = alarm->next_sibling) {
+        save(user, &(struct saved_deferral){.message = alarm->message, .alarm = alarm});
+    }
+    for (const struct rollback *each = schedule->rollbacks; each != NULL; each = each->next_sibling) {
+        if (each->phase == ROLLBACK_HAPPENED) { /* the broker saves the retained messages of the others now */
+            save(user, &(struct saved_deferral){.message = each->message, .rollback = each});
+        }
+    }
 }

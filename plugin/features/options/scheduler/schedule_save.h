@@ -13,13 +13,15 @@ struct saved_deferral {
     const struct deferred_message *message;
     uint64_t key;
     uint64_t left_ms;
-    const struct pending *pending; /* its copy; NULL: it is not due yet, or is `sent` */
-    const struct sent_alarm *sent; /* its entry in sent_alarms.h; NULL: none */
+    const struct pending *pending;   /* its copy; NULL: it is one of the next three, or else not due yet */
+    const struct sent_alarm *sent;   /* its entry in sent_alarms.h; NULL: none */
+    const struct alarm *alarm;       /* the active alarm whose message it is; NULL: none */
+    const struct rollback *rollback; /* likewise */
 };
 typedef void schedule_save_fn(void *user, const struct saved_deferral *saved);
 
 /* Call `save` for each such message of a schedule: first the alarms of sent_alarms.h, then the pending copies from the
- * oldest on, and then the messages that are not due yet. */
+ * oldest on, the messages that are not due yet, and last the active alarms and rollbacks. */
 void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_save_fn *save, void *user);
 
 #endif

@@ -5,6 +5,7 @@
 #include "filter/base/invariant.h"
 #include "plugin/core/broker/quirks.h"
 #include "plugin/core/broker/user_property.h"
+#include "plugin/features/options/alarms/labels.h"
 #include "plugin/features/options/alarms/sent_alarms.h"
 #include "plugin/features/options/outbox/replays.h"
 #include "plugin/features/options/outbox/turns.h"
@@ -20,6 +21,15 @@ static struct outbox *find_outbox(const struct scheduler *scheduler, const struc
     }
     const struct session *session = session_find(scheduler->subscriptions, mosquitto_client_id(client), hash);
     return session == NULL ? NULL : session->outbox;
+}
+
+/* A copy has left with `qos`. */
+static void finish_left(struct pending *copy, uint8_t qos) {
+    if (copy->ticket.label != LABEL_NONE) {
+        labels_left(copy);
+    }
+    sent_alarms_keep(copy, qos);
+    confirm_finish(copy);
 }
 
 /* ---- READ ---- */
@@ -83,8 +93,7 @@ static void note_read(struct outbox *outbox, const struct mosquitto_evt_acl_chec
         struct pending *pending =
             confirm_find_handed(outbox, check->topic, check->topic, check->payload, check->payloadlen);
         if (pending != NULL && pending->handover.prefix_tag == 0) {
-            sent_alarms_keep(pending, pending->handover.qos);
-            confirm_finish(pending);
+            finish_left(pending, pending->handover.qos);
         }
     }
 }
@@ -238,8 +247,7 @@ static void conclude_left(struct outbox *outbox, struct pending *pending, const 
         if (pending->duty == PENDING_OVERTAKEN) {
             confirm_give_up(pending); /* the client now has an old value, so the next report must arrive */
         } else {
-            sent_alarms_keep(pending, is_merged ? pending->handover.qos : event->qos);
-            confirm_finish(pending);
+            finish_left(pending, is_merged ? pending->handover.qos : event->qos);
         }
     }
 }
