@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/dryrun/incidents.h"
 #include "common/throttle/throttle.h"
 #include "filter/parse/options.h"
 #include "tests/fuzz/fuzz.h"
@@ -25,6 +26,7 @@ static struct {
     struct throttle_host host;
     struct throttle_budget budget;
     struct throttle *throttle;
+    struct incidents incidents;
     struct throttle_ticket ticket;
     uint64_t now_ms;
     size_t n_copies; /* that wait */
@@ -65,6 +67,11 @@ static void miss_results(void *user, const char *reason) {
 static void send_early(void *user, const struct throttle_ticket *ticket, void *copy) {
     (void)user, (void)ticket;
     free_copy(copy);
+}
+
+static void check_event(void *user, const struct incident_event *event) {
+    (void)user;
+    must(event->id > 0 && event->id <= run.incidents.last_id, "an alarm has an unknown ID");
 }
 
 /* An sf_write_fn that only reads the text. */
@@ -118,10 +125,16 @@ static bool open_filter(const char *text, size_t bytes) {
     run.now_ms = MS_PER_S;
     must(run.message != NULL && run.throttle != NULL, "out of memory");
     throttle_on_early(run.throttle, send_early, NULL);
+    run.incidents = (struct incidents){.throttle = run.throttle,
+                                       .delivery = sf_filter_delivery(run.filter),
+                                       .host = &run.host,
+                                       .report = check_event};
     return true;
 }
 
 static void close_filter(void) {
+    incidents_deinit(&run.incidents);
+    must(run.incidents.bytes == 0, "the bytes of an active alarm are not given back");
     throttle_free(run.throttle);
     free(run.host.deletions);
     must(run.n_copies == 0, "a message was not freed");
@@ -137,6 +150,10 @@ static void close_filter(void) {
 static void wait_until(uint64_t now_ms) {
     run.now_ms = now_ms;
     for (void *copy; (copy = throttle_due(run.throttle, now_ms, &run.ticket)) != NULL;) {
+        if (run.incidents.delivery->resolves && !run.ticket.is_repeat) {
+            const struct recovery_alarm alarm = {sf_text_of("a"), sf_text_of("")};
+            incidents_take_due(&run.incidents, alarm, &run.ticket);
+        }
         free_copy(copy);
     }
     must(throttle_next_ms(run.throttle) > now_ms, "something is due, but does not come");
@@ -152,6 +169,7 @@ static void take_message(const char *text, size_t bytes) {
         .payload_bytes = bytes - topic_bytes,
         .content = run.message,
         .deferred_bytes = bytes,
+        .is_will = bytes % 7 == 6,
         .is_losable = bytes % 2 == 1,
         .is_retained = bytes % 3 == 1,
         .is_replay = bytes % 6 == 4,
@@ -166,12 +184,18 @@ static void take_message(const char *text, size_t bytes) {
     /* With becomes&partial, earlier messages supply the fields that this one lacks. The test throttle-model judges that. */
     const struct sf_delivery *options = sf_filter_delivery(run.filter);
     const bool may_be_completed = truth == SF_UNKNOWN && options->keeps_results;
-    must(answer != THROTTLE_DELIVER || truth == SF_TRUE || may_be_completed,
+    must(answer != THROTTLE_DELIVER || truth == SF_TRUE || may_be_completed ||
+             throttle_may_remind(run.filter, run.message),
          "delivered although the filter does not hold");
     must(answer != THROTTLE_DEFER || run.n_copies > 0, "it waits, but there is no copy");
     must(run.n_copies <= n_before + 1, "two copies of one message");
     must(run.budget.n_topics <= MAX_TOPICS && run.budget.waiting_bytes <= MAX_WAITING_BYTES,
          "beyond the limit");
+    if (options->resolves) {
+        const struct recovery_report report = {
+            .message = &message, .truth = truth, .answer = answer, .now_ms = run.now_ms};
+        (void)incidents_take(&run.incidents, report, &run.ticket);
+    }
     unsigned char sum = 0;
     (void)sf_write_payload(run.filter, run.message, read_text, &sum);
 }

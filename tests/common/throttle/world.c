@@ -12,6 +12,7 @@ static struct world world;
 
 static void close_world(void *user) {
     (void)user;
+    incidents_deinit(&world.incidents);
     throttle_free(world.throttle);
     free(world.host.deletions);
     CHECK(world.n_copies == 0, "%zu messages were not freed", world.n_copies);
@@ -51,6 +52,30 @@ static void send_early(void *user, const struct throttle_ticket *ticket, void *c
     free_message(copy);
 }
 
+static void write_event(void *user, const struct incident_event *event) {
+    (void)user;
+    char text[64];
+    snprintf(text, sizeof text, "%s %llu", event->reason == NULL ? event->state : event->reason,
+             (unsigned long long)event->id);
+    write_down(text);
+}
+
+static bool resolves(void) {
+    return sf_filter_delivery(world.filter)->resolves;
+}
+
+/* Write down a deferred message that is due. */
+static void write_due(char *copy) {
+    if (!resolves()) {
+        write_down(copy);
+        return;
+    }
+    char *blank = strchr(copy, ' ');
+    *blank = '\0';
+    const struct recovery_alarm alarm = {sf_text_of(copy), sf_text_of(blank + 1)};
+    incidents_take_due(&world.incidents, alarm, &world.ticket);
+}
+
 struct world *world_open(const char *filter) {
     struct sf_error error;
     if (world.schema != NULL) {
@@ -70,6 +95,10 @@ struct world *world_open(const char *filter) {
     world.throttle = throttle_new(world.filter, &world.host, &world.budget);
     REQUIRE(world.message != NULL && world.throttle != NULL, "out of memory");
     throttle_on_early(world.throttle, send_early, NULL);
+    world.incidents = (struct incidents){.throttle = world.throttle,
+                                         .delivery = sf_filter_delivery(world.filter),
+                                         .host = &world.host,
+                                         .report = write_event};
     return &world;
 }
 
@@ -80,7 +109,7 @@ void world_wait(struct world *w, uint64_t now_ms) {
         char *copy = throttle_due(w->throttle, w->now_ms, &w->ticket);
         if (copy != NULL) {
             if (!w->ticket.is_repeat) {
-                write_down(copy);
+                write_due(copy);
             }
             free_message(copy);
         }
@@ -88,11 +117,12 @@ void world_wait(struct world *w, uint64_t now_ms) {
     w->now_ms = now_ms;
 }
 
-/* A message with its texts, which live until the next one. */
-static struct throttle_message *make_message(const char *topic, const char *payload) {
+struct throttle_message *world_message(const char *topic, const char *payload) {
     static char json[1024];
     static char own[1200];
     static struct throttle_message message;
+    bool is_will = topic[0] == '^';
+    topic += is_will;
     bool is_replay = topic[0] == '*';
     bool is_retained = is_replay || topic[0] == '+';
     topic += is_retained;
@@ -114,6 +144,7 @@ static struct throttle_message *make_message(const char *topic, const char *payl
         .deferred_bytes = strlen(own) + 1,
         .is_retained = is_retained,
         .is_replay = is_replay,
+        .is_will = is_will,
         .is_mirrored = is_retained && world.is_mirror,
         .is_losable = world.is_qos0,
     };
@@ -121,29 +152,34 @@ static struct throttle_message *make_message(const char *topic, const char *payl
 }
 
 enum throttle_answer world_send(struct world *w, const char *topic, const char *payload) {
-    struct throttle_message *message = make_message(topic, payload);
+    struct throttle_message *message = world_message(topic, payload);
     const struct throttle_counts before = w->budget.counts;
+    const enum sf_truth truth = sf_eval(w->filter, w->message);
     const struct throttle_result result =
-        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms, &w->ticket);
+        throttle_take(w->throttle, message, truth, w->now_ms, &w->ticket);
     w->effects = result.effects;
     CHECK(w->effects.is_beyond_limit == (w->budget.counts.beyond_limit != before.beyond_limit),
           "%s %s: is_beyond_limit disagrees with the counter", topic, payload);
     CHECK(w->effects.changes_deferred || w->budget.counts.waiting == before.waiting,
           "%s %s: a deferred message has come or gone unreported", topic, payload);
-    if (result.answer == THROTTLE_DELIVER) {
+    if (resolves()) {
+        const struct recovery_report report = {
+            .message = message, .truth = truth, .answer = result.answer, .now_ms = w->now_ms};
+        (void)incidents_take(&w->incidents, report, &w->ticket);
+    } else if (result.answer == THROTTLE_DELIVER) {
         write_down(message->own);
     }
     return result.answer;
 }
 
 bool world_restore(struct world *w, const char *topic, const char *payload, uint64_t left_ms) {
-    return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms,
+    return throttle_restore(w->throttle, world_message(topic, payload), w->now_ms,
                             &(struct throttle_saved){.left_ms = left_ms},
                             &w->ticket) == THROTTLE_OK;
 }
 
 struct throttle_ticket world_restore_due(struct world *w, const char *topic, const char *payload) {
-    throttle_restore_due(w->throttle, make_message(topic, payload), w->now_ms, &w->ticket);
+    throttle_restore_due(w->throttle, world_message(topic, payload), w->now_ms, &w->ticket);
     return w->ticket;
 }
 
@@ -151,12 +187,15 @@ static void *share_message(void *copy) {
     return copy_message(copy);
 }
 
-static void merge(void) {
+static void replace_throttle(bool merges) {
     struct throttle *old = world.throttle;
     world.throttle = throttle_new(world.filter, &world.host, &world.budget);
     REQUIRE(world.throttle != NULL, "out of memory");
     throttle_on_early(world.throttle, send_early, NULL);
-    throttle_merge(world.throttle, old, share_message);
+    world.incidents.throttle = world.throttle;
+    if (merges) {
+        throttle_merge(world.throttle, old, share_message);
+    }
     throttle_free(old);
 }
 
@@ -179,8 +218,8 @@ static void take_event(const char *event) {
         world.is_qos0 = true;
     } else if (strcmp(event, "!broken") == 0) {
         throttle_lost_since(world.throttle, world.now_ms, THROTTLE_ANY_RECEIVER);
-    } else if (strcmp(event, "!merge") == 0) {
-        merge();
+    } else if (strcmp(event, "!merge") == 0 || strcmp(event, "!reset") == 0) {
+        replace_throttle(event[1] == 'm');
     } else if (strcmp(event, "!denied") == 0) {
         throttle_suspend(world.throttle, key);
     } else {
