@@ -84,6 +84,16 @@ def test_a_message_that_an_unknown_plugin_has_withheld_is_not_sent_again(event):
     assert senders(pager) == ['publisher']
 
 
+@pytest.mark.parametrize('options', ['becomes&resolve', 'becomes:1s'])
+def test_an_alarm_that_the_plugin_sends_itself_is_not_lost(options):
+    """No source check follows its READ, so the withheld message can be the one that raises it."""
+    broker = with_revoked_publisher('acl_file')
+    pager = broker.add_client('pager', f't?{options}&.leak=true')
+    report(broker.publisher)
+    wait_long(broker)
+    assert len(pager.messages()) == 1
+
+
 def with_retained_leaks(access, n, lines=''):
     broker = PluginBroker(lines + ACCESS[access], acl=ALLOW_ALL)
     for number in range(n):
