@@ -127,3 +127,31 @@ bool sf_payload_is_meant_as_json(struct sf_text payload) {
            (payload.bytes > NUMBER_BYTES && !sf_utf8_looks_binary(payload) &&
             !(sf_payload_parts(payload) == SF_PART_ELEMENTS && is_log_line(rest)));
 }
+
+/* ---- phrases --------------------------------------------------------------------------------------------------- */
+
+/* The first brackets of a log line, as in "[INFO] started", have a blank and words after them. */
+static bool is_like_array(struct sf_text text) {
+    const struct sf_text after = sf_text_from(text, sf_text_before(text, ']').bytes);
+    return sf_payload_parts(text) != 0 &&
+           (!sf_text_starts_with(after, "] ") || text.data[text.bytes - 1] == ']');
+}
+
+bool sf_payload_is_phrase(struct sf_text text) {
+    bool has_bracket = false;
+    bool is_ascii = true;
+    for (size_t at = 0; at < text.bytes; at++) {
+        const char c = text.data[at];
+        if (c >= 'a' && c <= 'z') {
+            continue;
+        }
+        /* A line break is refused at the start too, because Protobuf often begins with that byte. */
+        const bool is_control = (unsigned char)c < ' ' || c == '\x7F';
+        if (is_control || c == '{' || c == '<' || c == '=' || (c == '"' && has_bracket)) {
+            return false;
+        }
+        has_bracket |= c == '[';
+        is_ascii &= sf_is_ascii(c);
+    }
+    return (is_ascii || sf_utf8_is_valid(text)) && !(has_bracket && is_like_array(text));
+}

@@ -319,10 +319,10 @@ def test_a_wider_rule_must_be_checked_by_hand():
     )
 
 
-def test_the_form_that_fails_closed():
+def test_the_recipe_fails_closed():
     fleet = Fleet()
     rules = json.loads(manual.example('rule-protobuf'))['rules']
-    schema = schema_with(manual.example('rule-protobuf-field'))
+    schema = schema_with('Driver driver = 4;')
     reader = fleet.connect('reader', 'fleet/#')
     messages = WITH_DRIVER, WITH_DRIVER + f(4, b''), WITHOUT_DRIVER
     fleet.set_rules(rules)
@@ -335,12 +335,10 @@ def test_the_form_that_fails_closed():
     assert delivered(fleet, reader, *messages) == []
 
 
-def test_unknown_fields_and_a_second_member_of_a_oneof_pass_a_read_rule():
+def test_an_unknown_field_passes_a_read_rule_but_no_second_member_of_a_oneof():
     fleet = Fleet()
     reader = fleet.connect('reader', 'fleet/#')
-    schema = schema_with('oneof who { Driver driver = 4; bool anonymous = 5; }')
     unknown, both = WITHOUT_DRIVER + f(9, b'licence'), WITH_DRIVER + f(5, 1)
-    for parts, wanted in ({}, [unknown, both]), ({'write': '.driver IS NULL OR .battery >= 0'}, [unknown]):
-        fleet.set_rules([IS_NULL | parts])
-        assert fleet.change(schema)[0]
-        assert delivered(fleet, reader, unknown, both) == wanted
+    fleet.set_rules([IS_NULL])
+    assert fleet.change(schema_with('oneof who { Driver driver = 4; bool anonymous = 5; }'))[0]
+    assert delivered(fleet, reader, unknown, both) == [unknown]

@@ -143,7 +143,10 @@ static void test_a_wrong_topic_is_named_after_a_minute_and_a_day(void) {
         "           {'name': 'spelling', 'topic': 'site/sensor/#', 'read': 'x = 1'},"
         "           {'name': 'case', 'topic': 'site/Sensors/#', 'read': 'x = 1'},"
         "           {'name': 'wildcard', 'topic': 'site/sensors/+', 'read': 'x = 1'},"
-        "           {'name': 'mount', 'topic': 'sensors/#', 'write': 'x = 1'}],"
+        "           {'name': 'behind', 'topic': 'sensors/#', 'read': 'x = 1'},"
+        "           {'name': 'placeholder', 'topic': 'site/sen%u/#', 'read': 'x = 1'},"
+        "           {'name': 'mount', 'topic': 'sensors/#', 'mount_points': false, 'write': 'x = "
+        "1'}],"
         " 'subscriptions': [{'name': 'right', 'topic': 'site/#', 'filter': 'x=1'},"
         "                   {'name': 'd', 'topic': 'z/+', 'filter': 'x=1'}],"
         " 'formats': [{'topic': '+/sensors/#', 'format': 'sparkplug'},"
@@ -179,7 +182,7 @@ static void test_a_changed_file_is_watched_anew(void) {
         const char *config;
         size_t n_lines; /* so far */
     } rows[] = {
-        {"{'rules': [" RULE("r", "s/#") "]}", 1},
+        {"{'rules': [" RULE("r", "z/#") "]}", 1},
         {"{'rules': [" RULE("r", "site/s/#") "]}", 1},
         {"{'rules': [" RULE("r", "site/s") "]}", 2},
     };
@@ -209,14 +212,14 @@ static void test_the_line_on_many_rules_is_complete(void) {
     char config[8192] = "{'rules': [";
     for (int i = 1; i <= N; i++) {
         size_t used = strlen(config);
-        snprintf(config + used, sizeof config - used, RULE("r%d", "s/#") "%s", i,
+        snprintf(config + used, sizeof config - used, RULE("r%d", "z/#") "%s", i,
                  i < N ? "," : "]}");
     }
     struct broker *broker = start_with("site/", config);
     struct client *client = open_mounted(broker, "client");
     publish(client, "s/1", "m", 1, NULL);
     pass_seconds(broker, client, 60);
-    CHECK(broker_await_line(broker, IDLE "100 ", "on s/# and others. "), "no name is cut");
+    CHECK(broker_await_line(broker, IDLE "100 ", "on z/# and others. "), "no name is cut");
     CHECK(broker_log_count(broker, "mount_point is missing.") == 1, "nor is the advice");
 }
 
@@ -251,7 +254,8 @@ static void test_correct_entries_are_not_named(void) {
 /* ---- missing settings ---- */
 
 static void test_a_rule_that_needs_plugin_opt_publisher(void) {
-    static const char note[] = "\"read\" reads publisher_user, which is missing or forged unless";
+    static const char note[] =
+        "\"read\" reads publisher_user, which is missing unless publishers send it";
     struct broker *broker =
         broker_new(PLUGIN NO_STATE CONTROL FILE_LINE SQLITE "plugin_opt_publisher true\n");
     write_config(broker, "{'rules': [{'name': 'own', 'topic': 't/#', "

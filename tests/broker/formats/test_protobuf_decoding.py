@@ -224,7 +224,7 @@ def test_write_rules():
 
 def test_read_rules_also_judge_retained_messages():
     site = Site(rules=rule(read='NOT .on'))
-    assert site.play('', f(1, 1), b'\xff', f(2, 1), f(1, 1) + f(1, 0)) == [f(2, 1), f(1, 1) + f(1, 0)]
+    assert site.play('', f(1, 1), b'\xff', f(2, 1), f(1, 1) + f(1, 0)) == [f(2, 1)]
     for topic, payload in ('t/1', f(1, 1)), ('t/2', f(2, 2)), ('t/3', b'\xff'):
         site.publish(payload, topic=topic, retain=True)
     assert got(site.connect('t/#')) == [f(2, 2)]

@@ -43,12 +43,14 @@ static void check_rules(const struct rules *rules, const char *topic) {
     size_t n_found = rules_find(rules, topic);
     size_t n = 0;
     for (const struct rule *rule = rules->list; rule < rules->list + rules->n; rule++) {
-        bool applies = topic_filters_overlap(rule->topic, topic);
+        bool applies = topic_filters_overlap(rule->topics.filter, topic);
         if (strpbrk(topic, "+#") == NULL) {
-            REQUIRE(mosquitto_topic_matches_sub(rule->topic, topic, &applies) == 0, "%s", topic);
+            REQUIRE(mosquitto_topic_matches_sub(rule->topics.filter, topic, &applies) == 0, "%s",
+                    topic);
         }
         if (applies) {
-            CHECK(n < n_found && rules->found[n] == rule, "%s misses %s", topic, rule->topic);
+            CHECK(n < n_found && rules->found[n] == rule, "%s misses %s", topic,
+                  rule->topics.filter);
             n++;
         }
     }
