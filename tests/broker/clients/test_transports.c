@@ -259,7 +259,7 @@ static void check_program(struct client *writer, const struct expectation *rows,
 /* What every library lets through. */
 #define COMMON_ROWS                                                                                \
     {"t?x=1", "sub 1", "t", "1", NULL}, {"t?x=2", "sub 1", "t", "2", NULL},                        \
-        {"t?x=>2", "sub 135", "t", "2", NULL}, {"t?x>=1&x<2", "sub 1", "t", "1", "t?x=7"},         \
+        {"t?x=>2", "sub 135", "t", "2", NULL}, {"t?x>=1&x<2", "sub 1", "t", "1", "t?x<2&x>=1"},    \
         {"s/+/t?sql:x = '2' AND NOT y IS NOT NULL", "sub 1", "s/a/t", "2", "s/+/t"},               \
         {"home/%23?x=1", "sub 1", "home/a/b", "1", "home/%23?x=1"},                                \
         {"r/%2B?x%3D=1&x=1", "sub 1", "r/a", "", "r/%2B?"},                                        \
