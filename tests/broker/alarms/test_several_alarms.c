@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The recipes "Several alarms on one connection" and "Alarm and all-clear" of docs/how-to/alarms.md, with
- * the subscriptions that the page prints. Each has its position as Subscription Identifier, from 1 on.
+ * The recipe "Several alarms on one connection" of docs/how-to/alarms.md, with the subscriptions that the page
+ * prints, and pairs of opposite alarms. Each subscription has its position as Subscription Identifier, from 1 on.
  */
 #include "tests/broker/harness/faults.h"
 
@@ -134,7 +134,8 @@ static void test_topics_below_a_device_can_be_excluded(void) {
 
 static void test_alarm_and_all_clear_alternate_across_a_restart(void) {
     begin_with_reader();
-    subscribe_as_printed("alarm-and-all-clear");
+    subscribe_as(1, "office/air?becomes&by:200&.co2>1000");
+    subscribe_as(2, "office/air/%23?becomes&by:200&.co2<=800");
     play("office/air", "{\"co2\":600} {\"co2\":900} {\"co2\":1001} {\"co2\":900} {\"co2\":1100}",
          0);
     CHECK_ALARMS("2@office/air 1@office/air");
@@ -148,7 +149,8 @@ static void test_alarm_and_all_clear_alternate_across_a_restart(void) {
 static void test_the_door_ends_closed_for_a_client_that_was_away(void) {
     void (*const interruptions[])(void) = {turns, stop_and_start, kill_and_start};
     begin_with_reader();
-    subscribe_as_printed("door-left-open");
+    subscribe_as(1, "home/door?becomes:10m&.contact=false");
+    subscribe_as(2, "home/door/%23?becomes&.contact=true");
     for (size_t i = 0; i < N_ROWS(interruptions); i++) {
         client_disconnect(reader);
         play("home/door", "{\"contact\":false}", 0);

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the command learns, and that no fault of the command, the pager or the broker loses an alarm."""
 
+import configparser
 import os
+import shutil
 import signal
+from pathlib import Path
 
 import mqtt
 from mock_cloud import MockCloud
-from paging import LEAKS, Pager, start
-from stage import expect
+from paging import EXAMPLE, LEAKS, Pager, serve_pages, start
+from stage import expect, new_folder
 
 
 def test_alarms_and_silences():
@@ -19,6 +22,33 @@ def test_alarms_and_silences():
     pager.stop()
     pager.start()
     expect(pager.pages(0), [])
+
+
+def test_the_sample_pages_each_start_before_its_end():
+    """The paging service is down while both faults begin and end."""
+    sample = configparser.ConfigParser(interpolation=None)
+    sample.read(EXAMPLE / 'pager.ini')
+    script = Path(shutil.copy(EXAMPLE / 'page', new_folder()))
+    service = serve_pages(script)
+    command = f'[ ! -e down ]; {script}; echo "page: $ALARM_ID $ALARM_KIND $ALARM_STATE $ALARM_REASON"'
+    broker, pager = start(subscribe=sample['pager']['subscribe'], command=command, keepalive=0)
+    pager.set('down')
+    broker.report(1, '{"temperature":-3}')
+    for seconds in 300, 600:
+        broker.wait(seconds)
+    pager.log.await_line('silence on')
+    broker.report(1, '{"temperature":-18}')
+    broker.log.await_line('Sending PUBLISH to pager (d0, q1', times=4)
+    pager.clear('down')
+    pager.log.await_line('page: ', times=4)
+    incidents = {}
+    for _, name, *words in map(str.split, pager.log.having('page: ')):
+        incidents.setdefault(name, []).append(' '.join(words))
+    expect(
+        sorted(incidents.values()),
+        [['alarm firing', 'alarm resolved recovered'], ['silence firing', 'silence resolved recovered']],
+    )
+    expect(len(service.log.having('/loud recovery on freezer/1: {"temperature":-18}')), 2)
 
 
 def test_after_an_absence_ended_alarms_are_marked_and_old_tests_skipped():

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The bridge of examples/prometheus between a real broker and Debian's Alertmanager. All servers listen on loopback."""
+
+import http.server
+import json
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import threading
+import time
+import urllib.request
+from pathlib import Path
+
+import manual
+import stage
+from cases import skip_without
+from paho_python import PYTHON
+
+os.environ['PATH'] = f'{stage.ROOT}/.deps/prometheus/usr/bin:' + os.environ['PATH']
+os.environ['no_proxy'] = '127.0.0.1'
+skip_without('prometheus-alertmanager')
+
+TEMPLATES = b'/usr/share/prometheus/alertmanager'
+WARM, COLD = '{"t":-5}', '{"t":-18}'
+
+
+def serve(handle):
+    """A web server on loopback. Returns its address."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        do_GET = do_POST = handle
+
+    server = http.server.HTTPServer(('127.0.0.1', 0), Handler)
+    threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
+    stage.to_close.extend([server.server_close, server.shutdown])
+    return f'http://127.0.0.1:{server.server_port}'
+
+
+class Alertmanager(stage.Process):
+    """It notifies without delay. `pages` has a line for each alert that it sends to a person."""
+
+    def __init__(self):
+        self.folder, self.port, self.log, self.pages = stage.new_folder(), stage.new_port(), stage.Log(), stage.Log()
+        self.url = f'http://127.0.0.1:{self.port}'
+        webhook = {'url': serve(lambda request: self.take_page(request))}
+        route = {'receiver': 'person', 'group_by': ['...'], 'group_wait': '0s', 'group_interval': '50ms'}
+        receivers = [{'name': 'person', 'webhook_configs': [webhook]}]
+        settings = {'global': {'resolve_timeout': '1h'}, 'route': route, 'receivers': receivers}
+        (self.folder / 'alertmanager.yml').write_text(json.dumps(settings))
+        # Debian's build has the path of its templates compiled in. In this copy, it is relative to the unpacked package.
+        original = Path(shutil.which('prometheus-alertmanager')).resolve()
+        self.root, self.program = original.parents[2], self.folder / 'alertmanager'
+        self.program.write_bytes(original.read_bytes().replace(TEMPLATES, TEMPLATES.replace(b'/usr/', b'usr//')))
+        self.program.chmod(0o700)
+        self.start()
+
+    def take_page(self, request):
+        for alert in json.loads(request.rfile.read(int(request.headers['Content-Length'])))['alerts']:
+            self.pages.add(f'{alert["status"]} {alert["labels"]["topic"]} {alert["annotations"].get("reason", "")}')
+        request.send_response_only(200)
+        request.end_headers()
+
+    def start(self):
+        start = len(self.log.lines)
+        flags = [f'--config.file={self.folder}/alertmanager.yml', f'--storage.path={self.folder}']
+        flags += [f'--web.listen-address=127.0.0.1:{self.port}', '--cluster.listen-address=']
+        process = subprocess.Popen([self.program, *flags], cwd=self.root, stderr=subprocess.PIPE, text=True)
+        self.watch(process, process.stderr)
+        self.log.await_line('Listening on', start)
+
+    def await_open(self, *topics):
+        """Wait until it has exactly one alert for each topic, and return the alerts in that order."""
+        deadline = time.monotonic() + stage.PATIENCE_S
+        while True:
+            with urllib.request.urlopen(f'{self.url}/api/v2/alerts') as response:
+                alerts = sorted(json.load(response), key=lambda alert: alert['labels']['topic'])
+            found = tuple(alert['labels']['topic'] for alert in alerts)
+            if found == topics:
+                return alerts
+            assert time.monotonic() < deadline, found
+            time.sleep(0.02)  # Alertmanager has no event for this
+
+
+class Bridge(stage.Process):
+    """The manual's command, with the test's addresses."""
+
+    def __init__(self, broker, url, *flags, edit=('', '')):
+        self.log = stage.Log()
+        words = shlex.split(manual.example('alertmanager-bridge').replace('\\\n', '').replace(*edit))
+        program, *arguments = words[words.index('/opt/bridge/bin/python') + 1 :]
+        copy = stage.new_folder() / 'bridge'
+        source = (stage.ROOT / 'examples/prometheus' / Path(program).name).read_text()
+        copy.write_text(source.replace('RETRY_PAUSE_S = 2', 'RETRY_PAUSE_S = 0.1'))
+        self.command = [PYTHON, copy, *arguments, '--port', str(broker.port), '--alertmanager', url, *flags]
+        self.start()
+
+    def start(self):
+        variables = {'MQTT_PASSWORD': 'bridge #password%'}
+        output = {'stdout': subprocess.PIPE, 'stderr': subprocess.STDOUT}
+        process = subprocess.Popen(self.command, env=variables, text=True, **output)
+        self.watch(process, process.stdout)
+
+
+class Broker(stage.Broker):
+    def __init__(self, lines=''):
+        plugin = f'global_plugin {os.environ["TEST_PLUGIN"]}\n{lines}'
+        super().__init__(plugin + manual.recommended_lines(), 'bridge', 'user bridge\ntopic read freezer/#\n')
+        self.start()
+
+    def warm_up(self, *freezers, payload=WARM, **options):
+        for freezer in freezers:
+            self.publish(payload, topic=f'freezer/{freezer}', qos=0, **options)
+        self.wait(300)
+
+    def cool_down(self, freezer):
+        self.publish(COLD, topic=f'freezer/{freezer}', qos=0)
+
+
+def start(*flags, lines='', **options):
+    broker, alertmanager = Broker(lines), Alertmanager()
+    bridge = Bridge(broker, alertmanager.url, *flags, **options)
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    return broker, bridge, alertmanager
+
+
+def test_a_person_hears_of_the_start_and_the_end():
+    broker, _, alertmanager = start()
+    broker.warm_up(1, 2, properties=[('note', '\ufeffa byte order mark')])
+    first, second = alertmanager.await_open('freezer/1', 'freezer/2')
+    assert (first['labels']['alertname'], first['annotations']['payload']) == ('FreezerWarm', WARM)
+    assert first['labels']['alarm_id'] != second['labels']['alarm_id']
+    assert int(first['endsAt'][:4]) > time.gmtime().tm_year + 1, 'an outage of the bridge would close it'
+    alertmanager.pages.await_line('firing freezer/1')
+    broker.cool_down(1)
+    alertmanager.pages.await_line('resolved freezer/1 recovered')
+    alertmanager.await_open('freezer/2')
+
+
+def test_a_restarted_alertmanager_gets_the_open_incidents_back():
+    """Nothing is posted during the outage, so only the repeated SUBSCRIBE can bring them."""
+    broker, bridge, alertmanager = start('--interval', '0.2')
+    broker.warm_up(1, 2)
+    before = alertmanager.await_open('freezer/1', 'freezer/2')
+    n_subscriptions = len(broker.log.having('Sending SUBACK'))
+    bridge.process.send_signal(signal.SIGSTOP)
+    alertmanager.stop(signal.SIGKILL)
+    alertmanager.start()
+    alertmanager.await_open()
+    bridge.process.send_signal(signal.SIGCONT)
+    after = alertmanager.await_open('freezer/1', 'freezer/2')
+    assert [alert['labels'] for alert in after] == [alert['labels'] for alert in before]
+    assert len(broker.log.having('Sending SUBACK')) > n_subscriptions
+
+
+def test_what_happens_while_alertmanager_is_down_arrives_later():
+    broker, bridge, alertmanager = start()
+    broker.warm_up(1, 2)
+    alertmanager.pages.await_line('firing', times=2)
+    alertmanager.stop()
+    broker.cool_down(1)
+    broker.warm_up(3)
+    bridge.log.await_line('trying again', times=2)
+    alertmanager.start()
+    alertmanager.await_open('freezer/2', 'freezer/3')
+    alertmanager.pages.await_line('firing freezer/3')
+
+
+def test_a_crash_and_a_new_threshold_keep_the_alert():
+    broker, bridge, alertmanager = start()
+    broker.save()
+    broker.warm_up(1)
+    broker.warm_up(2, payload='{"t":-9}')
+    hottest, _ = alertmanager.await_open('freezer/1', 'freezer/2')
+    bridge.stop(signal.SIGKILL)
+    Bridge(broker, alertmanager.url, edit=('>-10', '>-8'))
+    alertmanager.await_open('freezer/1')
+    broker.stop(signal.SIGKILL)
+    broker.start()
+    broker.warm_up(1, 3)
+    assert alertmanager.await_open('freezer/1', 'freezer/3')[0]['labels'] == hottest['labels']
+    broker.cool_down(1)
+    alertmanager.await_open('freezer/3')
+
+
+def test_a_forgotten_alarm_stays_open():
+    broker, _, alertmanager = start(lines='plugin_opt_max_waiting_bytes 100000\n', edit=(':5m', '&per:.id'))
+    for sensor in range(40):
+        broker.publish(json.dumps({'id': sensor, 't': 0, 'padding': 'x' * 5000}), topic='freezer/1')
+        broker.log.await_line('Received PUBACK from alertmanager-', times=sensor + 1)
+        broker.wait(1)
+    broker.publish('{"id":99,"t":0}', topic='freezer/2')
+    alerts = alertmanager.await_open(*['freezer/1'] * 40, 'freezer/2')
+    assert any(alert['annotations'].get('reason') == 'forgotten' for alert in alerts)
+
+
+def test_a_refused_filter_ends_the_bridge():
+    _, bridge, _ = start(edit=('resolve', 'resolve&every:nonsense'))
+    bridge.log.await_line('the broker refuses freezer/')
+    assert bridge.process.wait(stage.PATIENCE_S) == 1
+
+
+def test_a_redirect_is_not_a_success():
+    def redirect(request):
+        request.rfile.read(int(request.headers.get('Content-Length', 0)))
+        request.send_response_only(200 if request.path == '/login' else 302)
+        request.send_header('Location', '/login')
+        request.end_headers()
+
+    broker = Broker()
+    Bridge(broker, serve(redirect)).log.await_line('redirects')
+    assert broker.log.having('alertmanager-') == []
