@@ -10,13 +10,15 @@ DEVICES = {f'd/{i}' for i in range(6)}
 def report(broker, workers):
     """All devices report a fault. Returns the topics that each worker gets."""
     for topic in sorted(DEVICES):
-        broker.publisher.publish(topic, b'{"v":20}', qos=1)
+        broker.publisher.publish(topic, b'{"v":20,"w":1}', qos=1)
     broker.wait(2)
     return [{message.topic for message in worker.messages()} for worker in workers]
 
 
 @pytest.mark.parametrize('end', ['drop', 'take over'])
-@pytest.mark.parametrize('text', ['becomes&.v>10', 'becomes:1s&.v>10', 'cooldown:1h&.v>10', 'changed:.v'])
+@pytest.mark.parametrize(
+    'text', ['becomes&.v>10', 'becomes:1s&.v>10', 'cooldown:1h&.v>10', 'changed:.v', 'changed:.v,.w']
+)
 def test_the_messages_of_the_other_worker_are_not_repeated(text, end):
     broker = PluginBroker()
     workers = [broker.add_client(name, f'$share/g/d/%2B?{text}') for name in 'ab']
@@ -31,9 +33,13 @@ def test_the_messages_of_the_other_worker_are_not_repeated(text, end):
         shares[1] |= repeats[1]
 
 
-def test_a_field_that_the_broken_worker_had_is_repeated_although_another_has_a_later_message():
+@pytest.mark.parametrize(
+    'text',
+    ['changed:.a,.b', 'changed:.a&unless:.b', 'cooldown:1h&unless:.b', 'becomes&sql:.a = 1 OR .b = 1'],
+)
+def test_what_the_broken_worker_had_is_repeated_although_another_has_a_later_message(text):
     broker = PluginBroker()
-    workers = [broker.add_client(name, '$share/g/d?changed:.a,.b') for name in 'ab']
+    workers = [broker.add_client(name, f'$share/g/d?{text}') for name in 'ab']
     broker.publisher.publish('d', b'{"a":1}', qos=1)
     first, other = workers if workers[0].messages() else reversed(workers)
     broker.publisher.publish('d', b'{"b":1}', qos=1)
