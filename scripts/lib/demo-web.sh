@@ -46,6 +46,7 @@ web_subscriptions=(
     'dispatcher | fleet/+/up?.battery<20&.mode=DRIVING'
     'panel | home/+/climate'
     'night-light | stat/+/POWER?$payload=ON'
+    'freezer-pager | freezer/%2B?becomes&resolve&.temperature>-10'
     'door-alarm | zigbee2mqtt/door?becomes&.contact=false'
     'washroom-fan | home/bathroom/climate?humidity>65'
     'new-app | home/+/climate?.temperature=>25'
@@ -201,6 +202,8 @@ show_page() {
     pids+=($!)
     web_publish orders/created region=Oslo TAGS=open < <(web_payloads "$order" 300 9) &
     pids+=($!)
+    web_publish freezer/cellar < <(web_payloads '{"temperature":-%d.%d}' 5 10) &
+    pids+=($!) # it stays in alarm
     web_publish camera/porch < <(web_payloads "$detections" 10 10) &
     pids+=($!)
     web_publish stat/lamp/POWER < <(web_states ON OFF) &
@@ -219,6 +222,7 @@ Open this address in your browser:
 
     http://localhost:$((port + 2))/#topic=home/%2B/climate&filter=.temperature%3E22
 
+The tab Alarms lists a freezer that is too warm.
 The topic # shows all messages. You can also try these topics and filters:
 
     Protobuf             fleet/+/up      .battery<20&.mode=DRIVING

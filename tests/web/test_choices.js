@@ -85,6 +85,7 @@ function boxesOf(menu, {name}, {amount, amounts, ...changes}) {
         value,
         isAny,
         isTyped,
+        resolves: page.partsOf(menu.filter).options.includes('resolve'),
         ...changes,
         amounts: {...offered, ...amounts, ...(amount !== undefined && {[name]: amount})},
     };
@@ -580,9 +581,9 @@ const cases = {
             ['#?becomes&skip:first&by:2&.t<5', T, 'condition', {value: '6'}, '#?becomes&skip:first&by:1&.t<6'],
             ['z/climate?becomes&refresh:15s&.t>6', T, 'once', {}, ['Replace it: z/climate?becomes&.t>6']],
             ['z/climate?becomes&by:2&.t>6', T, 'condition', {amounts: {lasted: '5m'}},
-                ['Replace it: z/climate?becomes:5m&.t>6']],
-            ['#?becomes&.t>6', T, 'condition', {amounts: {ends: '4', lasted: '5m'}},
-                'An alarm that waits cannot end at another value.'],
+                'z/climate?becomes:5m&by:2&.t>6'],
+            ['#?becomes&.t>6', T, 'condition', {amounts: {ends: '4', lasted: '5m'}}, '#?becomes:5m&by:2&.t>6'],
+            ['#?becomes:5m&.t>6', T, 'ends', {amount: '4'}, '#?becomes:5m&by:2&.t>6'],
         ]),
     'a clicked word stays that word'() {
         checkExamples([
@@ -719,6 +720,23 @@ const cases = {
             ['#?', 'press .power', 'lasted', {}, 'press?becomes:10m&.power<2'],
         ]);
     },
+    'an alarm can report its end, and a watchdog can depend on a state'() {
+        const [MODE, resolves] = ['z/oven .mode', true];
+        // prettier-ignore
+        checkExamples([
+            ['#?', T, 'lasted', {resolves}, 'z/climate?becomes:10m&resolve&.t<21.5'],
+            ['#?', 'rtl', 'quiet', {resolves}, 'rtl?silent:15m&resolve&per:.id'],
+            ['#?', T, 'every', {resolves}, 'z/climate?every:1m'],
+            ['#?becomes&.t>6', T, 'condition', {resolves}, '#?becomes&resolve&.t>6'],
+            ['#?becomes&resolve&.t>6', T, 'condition', {value: '8'}, '#?becomes&resolve&.t>8'],
+            ['#?becomes&resolve&.t>6', T, 'condition', {resolves: false}, '#?becomes&.t>6'],
+            ['#?', MODE, 'while', {resolves}, 'z/oven?silent:15m&while&resolve&.mode=run'],
+            ['#?silent:1h&while&resolve&.mode=run', 'z/oven', 'every', {},
+                ['New filter: z/oven?every:1m', 'Replace it: #?every:1m']],
+        ]);
+        assert.strictEqual(page.withoutPart('silent:1h&while&resolve&.on=1', '.on=1'), 'silent:1h&resolve');
+        assert.strictEqual(page.withoutPart('silent:1h&while&resolve&.on=1', 'silent:1h'), '.on=1');
+    },
     'a value that must be null is not delivered alone': () =>
         // prettier-ignore
         checkExamples([
@@ -795,7 +813,7 @@ const comparisonOf = (relation, value) => (relation == 'null' ? '=null' : relati
 const anyPath = (field) => field?.path.replace(/\[\d+]/, '[*]');
 
 /** What a click may do without a question. */
-function checkUnasked(present, next, field, item, {amounts}) {
+function checkUnasked(present, next, field, item, {amounts, resolves}) {
     const [before, after] = [read(present.filter), read(next.filter)];
     const isKept = (old) => after.conditions.some(({text}) => text == old.text);
     const isOwn = ({name}) => name == field?.path || name == anyPath(field);
@@ -817,6 +835,7 @@ function checkUnasked(present, next, field, item, {amounts}) {
     );
     const kinds = before.options
         .map((option) => option.split(':')[0])
+        .filter((kind) => kind != 'resolve' || resolves !== false)
         .filter((kind) => kind != 'per' && !(kind == 'by' && (item.name == 'changed' || amounts?.ends === '')));
     assert(kinds.every(after.has), 'an option is dropped');
     const bandOf = ({options}) => options.filter((option) => option.startsWith('by:')).join();
@@ -836,6 +855,7 @@ const OPTION_OF_BOX = {
     every: 'every',
     mean: 'every',
     quiet: 'silent',
+    while: 'silent',
 };
 
 /** The menu that has made a subscription is opened again. */
@@ -925,7 +945,7 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
 
 /** For each control, changes to values that no filter has yet. */
 function otherSettings(menu, item, changes, {scope, per}) {
-    const {relation, value, isAny, amounts} = boxesOf(menu, item, changes);
+    const {relation, value, isAny, amounts, resolves} = boxesOf(menu, item, changes);
     const {relations = [], any} = menu.comparison ?? {};
     const fresh = {time: '78s', band: '7.8', end: String(Number(value) + (relation == '<' ? 7.8 : -7.8))};
     const otherValue = {true: 'false', false: 'true'}[value] ?? '7.9';
@@ -955,6 +975,7 @@ function otherSettings(menu, item, changes, {scope, per}) {
               ]
             : []),
         ...(any ? [['if', {isAny: !isAny}]] : []),
+        ['resolve', {resolves: !resolves}],
         ...menu.groups
             .flat()
             .filter(({box}) => box)
@@ -988,7 +1009,7 @@ function checkControls(menu, item, changes, before) {
 }
 
 const ITEMS_AND_ANSWERS =
-    'condition once ends remind lasted finished changed ignore quick waits unless cooldown every mean get only like below all quiet ' +
+    'condition once ends remind lasted finished while changed ignore quick waits unless cooldown every mean get only like below all quiet ' +
     'new add both or replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {
@@ -1007,6 +1028,7 @@ function randomChanges(menu, item) {
         ]),
         ...pick([{}, item.box && {amount: pick(amounts[item.box.kind])}]),
         ...pick([{}, {}, {scope: pick(menu.scopes).topic}]),
+        ...pick([{}, {}, {}, {resolves: pick([true, false])}]),
         ...pick([{}, {}, {per: pick(page.perChoices(menu)).per}]),
     };
 }
@@ -1050,7 +1072,9 @@ function clickAtRandom() {
                 {cause: error},
             );
         }
-        const isLeftToPlugin = read(next.filter).has('partial') && read(next.filter).has('get');
+        const {has, options, conditions} = read(next.filter);
+        const readsOnlyPer = conditions.every(({name}) => options.includes('per:' + name));
+        const isLeftToPlugin = (has('partial') && has('get')) || (has('resolve') && has('becomes') && readsOnlyPer);
         if (next.filter && !isLeftToPlugin) made.add(next.filter);
         present = pick([...Array(15).fill(next), subscriptionIn('#?')]);
     }

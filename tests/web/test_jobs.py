@@ -415,10 +415,14 @@ def test_menu_offers_what_fits() -> None:
     open_house(HOUSE)
     user = Mouse()
     for row, value, wanted in (
-        ('battery=14', 'battery', 'condition once ends remind lasted finished changed ignore cooldown every mean get'),
-        ('battery=14', 'contact', 'condition once remind lasted finished changed ignore cooldown every get'),
+        (
+            'battery=14',
+            'battery',
+            'condition once ends remind lasted finished while changed ignore cooldown every mean get',
+        ),
+        ('battery=14', 'contact', 'condition once remind lasted finished while changed ignore cooldown every get'),
         ('water_leak', 'water_leak', 'condition once remind lasted changed ignore cooldown every get'),
-        ('$payload=OFF', 'OFF', 'condition once remind lasted finished changed cooldown every'),
+        ('$payload=OFF', 'OFF', 'condition once remind lasted finished while changed cooldown every'),
     ):
         user.value(row, value)
         assert choices() == wanted.split(), choices()
@@ -470,7 +474,7 @@ def test_menu_builds_what_it_shows() -> None:
     says('#messages', '.temp °C=unavailable')
     user.value('store', 'temp °C')
     assert texts('#menu-title') == ['.temp °C'] == texts('#plot-field :checked')
-    for name, lit in ('once', 'scope per if'), ('condition', 'scope if'), ('every', 'scope per every'):
+    for name, lit in ('once', 'scope per if resolve'), ('condition', 'scope if'), ('every', 'scope per every'):
         assert lit_while_pointing_at(name) == lit.split(), (name, lit_while_pointing_at(name))
     user.click('[name=relation][value="="]')
     has_value('#threshold', 'unavailable')
@@ -486,7 +490,7 @@ def test_menu_builds_what_it_shows() -> None:
     try_filter('store', 'becomes&by:2&refresh:15s&.temp%20°C>6')
     settle()
     user.value('store', 'temp °C')
-    assert lit_while_pointing_at('condition') == ['scope', 'per', 'if', 'ends', 'remind']
+    assert lit_while_pointing_at('condition') == ['scope', 'per', 'if', 'resolve', 'ends', 'remind']
     user.type('#threshold', '8')
     user.type('[data-choice=remind] input', '40')
     user.click('[name=per][value=".id"]')

@@ -182,6 +182,34 @@ def test_each_program_prints_the_messages_that_the_console_has_marked():
         assert [next(printed) for _ in marked] == marked, program.process.args
 
 
+def test_each_program_tells_the_start_of_an_alarm_from_its_end():
+    broker = start()
+    open_page(broker.address)
+    programs = []
+    for i, (name, interpreter) in enumerate(installed()):
+        offer(f'{i}/cellar', 'becomes&resolve&.leak=true')  # each subscription gets its own client ID
+        programs.append(Program([*interpreter, snippet(name)]))
+    await_filters(broker, len(programs))
+    sensors = Client(broker)
+    sensors.publish(
+        [(f'{i}/cellar', json.dumps({'leak': leak})) for i in range(len(programs)) for leak in (True, False)]
+    )
+    sensors.wait(1)
+    for program in programs:
+        printed = (line for line in program.process.stdout if 'cellar {' in line)
+        begun, ended = next(printed), next(printed)
+        assert 'firing' in begun and 'resolved' in ended and 'recovered' in ended, (begun, ended)
+        assert re.search(r'\b[0-9a-f]{16}\b', begun)[0] in ended
+    open_snippets()
+    for target, advice in (
+        ('Node-RED', 'MQTT V5, and read'),
+        ('Telegraf', 'Remove resolve'),
+        ('Home Assistant', 'Remove resolve'),
+    ):
+        choose_target(target)
+        says('#uses', advice)
+
+
 def test_after_a_refused_login_a_program_goes_on_or_fails():
     broker = start()
     open_page(broker.address)

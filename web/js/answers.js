@@ -66,7 +66,8 @@ function proposalOf(menu, item, boxes, shown, answer) {
     const scope = boxes.scope ?? (isNew ? proposedScope(menu, item, boxes) : withoutGroup(menu.topic));
     const topics = item.topic ?? (optionIn(answer.filter, REMEMBERS) ? withBirths(scope) : scope);
     const per = boxes.per ?? (isNew ? proposedPer(menu) : shown || (answer.name == 'both' ? perOf(menu.filter) : ''));
-    const filter = withPer((item.choice ? forSparkplug(answer, menu.message) : answer).filter, per);
+    const {filter: chosen} = item.choice ? forSparkplug(answer, menu.message) : answer;
+    const filter = withPer(withResolve(chosen, boxes.resolves), per);
     const label = per != shown && perOf(filter) ? `${answer.label}, for each ${plainText(per)}` : answer.label;
     return {...answer, label, topic: withTopic(menu.topic, topics), filter};
 }

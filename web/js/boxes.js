@@ -13,6 +13,7 @@
  * @property {Record<string, string>} amounts in the boxes of the items, by their names
  * @property {string} [scope] missing: the user has not touched it, and the console proposes one
  * @property {string} [per] the same. '' is "none"
+ * @property {boolean} resolves the user wants to hear when an alarm is over
  */
 
 /** A box has something that cannot be used. */
@@ -154,13 +155,9 @@ function typedTime(box, typed) {
 function editedItems({groups, comparison}, {edits = []}, {relation, isAny, amounts}) {
     const named = groups[0].filter(({name}) => edits.includes(name));
     const changed = named.filter(({name, box}) => amounts[name].trim() != box?.text);
-    const isChanged = (/** @type {string[]} */ ...names) =>
-        changed.some(({name}) => names.includes(name) && amounts[name].trim() != '');
-    /* An alarm either waits or ends at another value. That value belongs to a single threshold, and to one side of it. */
+    /* The value at which an alarm ends belongs to a single threshold, and to one side of it. */
     const canStay = (/** @type {Item} */ {name}) =>
-        name == 'ends'
-            ? relation[0] == comparison?.relation[0] && !isAny && !isChanged('lasted', 'finished')
-            : name == 'remind' || !isChanged('ends');
+        name != 'ends' || (relation[0] == comparison?.relation[0] && !isAny);
     return {changed, kept: named.filter((other) => !changed.includes(other) && other.box?.isSet && canStay(other))};
 }
 
@@ -189,8 +186,6 @@ function choiceOf(menu, item, boxes) {
     const filled = changed.filter(({name}) => name != 'ends' || boxes.amounts[name].trim() != '');
     const optionsOf = (/** @type {Item} */ other) => other.choice?.(amountOf(other, boxes, condition)).options ?? [];
     const further = filled.map(optionsOf);
-    if ([/^by:/, /^becomes:/].every((kind) => further.flat().some((option) => kind.test(option))))
-        throw new BadBox('ends', WAITS_OR_ENDS);
     return (
         choice && {...choice, condition, further, kept: kept.map(optionsOf), dropsEnd: filled.length < changed.length}
     );

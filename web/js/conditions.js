@@ -30,16 +30,19 @@ const OPTIONS = {
     partial: ['fields come in separate messages', 'fields come separately'],
     'per:': ['separately for each value of these fields', 'for each …'],
     'refresh:': ['repeat an unchanged value or an alarm after this time', 'again after …'],
+    resolve: ['also a message when the alarm is over', 'tell me when it is over'],
     'silent:': ['when no message has come for this time', 'warn when quiet for …'],
     'skip:first': ['becomes raises no alarm at the start', 'not at the start'],
     'spike:': ['drop a single jump, as in spike:.temperature:5', 'drop single jumps of …'],
     'unless:': ['at once if one of these fields is set', 'always deliver …'],
     'unless:changed:': ['at once if one of these fields has changed', 'changes of … at once'],
+    while: ['silent: watches only while the condition is true', 'only while'],
 };
 const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|spike|unless):/;
 const ALWAYS_DELIVERS = /^unless:(?!changed:)/;
 const WHOLE_JSON = 'get:.';
 const ALARM = /^(becomes|silent)/;
+const RESOLVE = /^resolve$/;
 const TIMED_ALARM = /^(becomes|silent):/;
 
 /** @type {Record<string, string>} */
@@ -163,9 +166,8 @@ function endOfAlarm({options, conditions, dialect}) {
     const distance = Number(argumentOf(options.find((option) => option.startsWith('by:')) ?? '') || NaN);
     const {name = '', relation = '', value} = comparisonIn(conditions[0] ?? '', dialect) ?? {};
     const end = Number(value) + (relation[0] == '<' ? distance : -distance);
-    return options.includes('becomes') && isThreshold(relation) && !name.includes('[*]') && isFinite(end)
-        ? rounded(end)
-        : '';
+    const isAlarm = options.some((option) => option.startsWith('becomes'));
+    return isAlarm && isThreshold(relation) && !name.includes('[*]') && isFinite(end) ? rounded(end) : '';
 }
 
 /**

@@ -174,10 +174,11 @@ function arrivalsAmong(messages) {
     if (!replay || input('filter').value.trim() == '') return [make('span', topics)];
     const fates = messages.flatMap((message) => replay?.fates.get(message) ?? []);
     const nWith = (/** @type {(fate: Fate) => unknown} */ test) => fates.filter(test).length;
-    const nPassing = nWith(({state, isUnfiltered}) => state == 'delivered' && !isUnfiltered);
+    const nPassing = nWith((fate) => passes(fate) && !fate.isUnfiltered);
     const nUnfiltered = nWith(({isUnfiltered}) => isUnfiltered);
     const nWaiting = nWith(({state}) => state == 'waits');
-    const nEarlier = nWith(({state, unknown, ofTopic}) => state != 'delivered' && !unknown && ofTopic?.arrived);
+    const nEarlier = nWith((fate) => !passes(fate) && !fate.unknown && fate.ofTopic?.arrived);
+    const nInAlarm = nWith(({ofTopic}) => ofTopic?.active);
     const nUnknown = nWith(({unknown}) => unknown);
     const summary = joinPresent(' · ', [
         `${count(nPassing)} of ${topics} would pass`,
@@ -185,8 +186,11 @@ function arrivalsAmong(messages) {
         nWaiting > 0 && `${count(nWaiting)} ${replay.timer ? 'watched' : 'would wait'}`,
         nEarlier > 0 && `${count(nEarlier)} passed earlier`,
     ]);
-    const arrivals = make('span', summary);
-    return nUnknown ? [make('span.flag', `${count(nUnknown)} unknown`), arrivals] : [arrivals];
+    return [
+        ...(nInAlarm ? [make('span.flag.in-alarm', `${count(nInAlarm)} in alarm`)] : []),
+        ...(nUnknown ? [make('span.flag', `${count(nUnknown)} unknown`)] : []),
+        make('span', summary),
+    ];
 }
 
 /**
@@ -294,7 +298,7 @@ function messageRow(message, name, depth) {
     const content = contentOf(message, fate);
     if (isLate) content.splice(1, 0, ' ', make('span.late', `(${text})`));
     const button = make(
-        fate?.state == 'delivered' ? 'button' : 'button.dropped',
+        passes(fate) ? 'button' : 'button.dropped',
         {type: 'button', 'aria-selected': message == chosen},
         make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
         make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
@@ -302,6 +306,7 @@ function messageRow(message, name, depth) {
         make('span.code.content', ...content),
     );
     if (fate?.unknown) button.classList.add('unknown');
+    if (startsAlarm(fate)) button.classList.add('starts');
     if (isTree && fate?.ofTopic && input('filter').value.trim()) button.append(...talliesOf(fate.ofTopic));
     return rowOf(
         depth,
@@ -318,21 +323,22 @@ function messageRow(message, name, depth) {
  */
 function contentOf(message, fate) {
     const filter = input('filter').value;
-    const payload = fate?.state == 'held back' ? undefined : fate?.payload;
+    const payload = passes(fate) || fate?.state == 'waits' ? fate?.payload : undefined;
     if (payload === undefined || optionIn(filter, /^get:/) == WHOLE_JSON) return summaryOf(message, filter);
     return optionIn(filter, /^get:/) ? [make('span', payload.slice(0, 200))] : summaryOf({...message, payload}, filter);
 }
 
 /**
  * The last message of a topic does not tell whether an earlier one was an alarm, or unknown.
- * @param {NonNullable<Fate['ofTopic']>} counts
+ * @param {TopicTally} counts
  */
-function talliesOf({all, arrived, unknown}) {
+function talliesOf({all, arrived, unknown, active}) {
     const tally = make(
         arrived ? 'span.tally.yes' : 'span.tally.soft',
         `${count(arrived)} of ${count(all)}`,
         make('span.only-heard', ' passed'),
     );
+    if (active) return [make('span.flag.in-alarm', 'in alarm'), tally];
     return unknown ? [make('span.flag', `${count(unknown)} unknown`), tally] : [tally];
 }
 

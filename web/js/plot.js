@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * A numeric field of the chosen topic over time, with marks on the messages that would arrive. It also has the filter's
- * thresholds, and the results of mean:, min: and max:.
+ * thresholds, the results of mean:, min: and max:, and the starts and ends of alarms.
  */
 'use strict';
 
@@ -63,6 +63,16 @@ function resultsOf(points, field) {
     });
 }
 
+/** The starts and ends of alarms, at the times of their arrival. @param {Point[]} points */
+const eventsOf = (points) =>
+    points.flatMap((point) =>
+        (replay?.fates.get(point.message)?.alarms ?? []).map((event) => ({
+            ...point,
+            time: 1000 * event.arrives,
+            event,
+        })),
+    );
+
 /** The listed fields of the chosen message, and any others that a filter names. @param {string} filter */
 function fieldsToPlot(filter) {
     const {options, conditions, dialect} = partsOf(filter);
@@ -89,6 +99,7 @@ function showPlot() {
     show($('plot-field'), ...fields.map(({path}) => make('option', {value: path}, plainText(path))));
     if (input('plot-field').value != field.path) input('plot-field').value = field.path;
     show($('plot-result'), statistic ? `◆ ${kindOf(statistic).slice(0, -1)}` : '');
+    $('plot-card').classList.toggle('has-alarms', optionIn(filter, RESOLVE) !== undefined);
     $('plot-caveat').hidden = !optionIn(filter, TIMED_THROTTLE);
     show($('plot'), ...drawPlot(points, statistic ? resultsOf(points, field) : [], thresholdsOf(filter, field)));
 }
@@ -151,8 +162,9 @@ function drawPlot(points, results, thresholds) {
     const [right, bottom] = [clientWidth - MARGIN.right, clientHeight - MARGIN.bottom];
     const values = [...points, ...results, ...thresholds].map(({value}) => Number(value));
     const ticks = ticksFor(values, Math.max(2, Math.floor(bottom / TICK_PIXELS)));
+    const events = eventsOf(points);
     const x = scaleOf(
-        [...points, ...results].map(({time}) => time),
+        [...points, ...results, ...events].map(({time}) => time),
         MARGIN.left,
         right,
     );
@@ -192,6 +204,10 @@ function drawPlot(points, results, thresholds) {
         ...results.map((point) =>
             mark(point, 'passes', make('svg:path.result', {d: `M${place(point)}m0,-6l6,6l-6,6l-6,-6z`})),
         ),
+        ...events.map(({event, ...point}) => {
+            const d = `M${place(point)}${event.state == 'firing' ? 'm0,-9l8,14h-16z' : 'm0,9l8,-14h-16z'}`;
+            return mark(point, eventInWords(event), make('svg:path', {d, 'data-alarm': event.state}));
+        }),
         /* The labels come last, so that no dot covers a digit. */
         ...thresholds.map(({relation, value}) =>
             make(

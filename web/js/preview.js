@@ -9,7 +9,7 @@
  * @property {Outcome | BadBox} outcome a click builds its first proposal, or asks with that one first
  * @property {string} scope
  * @property {string} per
- * @property {string[]} lit 'scope', 'per', 'if', and the items whose boxes count. All other controls are dimmed
+ * @property {string[]} lit 'scope', 'per', 'if', 'resolve', and the items whose boxes count. All other controls are dimmed
  * @property {string} caution
  */
 
@@ -90,10 +90,11 @@ function nullCautions(field, filter) {
     const isAlarm = optionIn(filter, /^becomes/);
     return [
         comparisons.some(({relation}) => relation == '!=') &&
+            !optionIn(filter, /^while/) &&
             (isAlarm
                 ? 'Null raises no alarm.'
                 : `Messages in which ${plainText(field.path)} is null are held back too.`),
-        isAlarm && optionIn(filter, /^by:/) && 'Null does not end this alarm.',
+        isAlarm && optionIn(filter, /^(by:|resolve)/) && 'Null does not end this alarm.',
         optionIn(filter, /^becomes:/) &&
             !comparisons.every((comparison) => isWithString(comparison, parts.dialect)) &&
             'Null does not cancel the wait.',
@@ -177,12 +178,14 @@ function previewFor(menu, item, boxes) {
         const isNew = menu.filter.trim() == '';
         const scope = boxes.scope ?? (isNew ? proposedScope(menu, item, boxes) : withoutGroup(menu.topic));
         const rows = ['scope', 'per', ...(item.compares || boxes.isTyped ? ['if'] : [])];
+        if (item.heading == HEADINGS.alarm) rows.push('resolve');
         return {outcome, scope, per: shownPer(menu, boxes), lit: [...lit, ...rows], caution: ''};
     }
     const {proposals, per} = outcome;
     const [first] = proposals;
     if (item.choice) lit.push('scope');
     if (proposals.some(({filter}) => optionIn(filter, REMEMBERS))) lit.push('per');
+    if (proposals.some(({filter}) => optionIn(filter, ALARM))) lit.push('resolve');
     if (item.compares || first.hasIf || hasComparison(menu, boxes, first.filter)) lit.push('if');
     return {outcome, scope: boxes.scope ?? withoutGroup(first.topic), per, lit, caution: cautionFor(menu, item, first)};
 }

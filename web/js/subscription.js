@@ -100,6 +100,12 @@ const withPrefix = ({topic, filter, isPlain}) => (isPlain ? topic : subscription
  */
 const writtenTopic = ({topic, prefix = ''}) => groupOf(topic) + prefix + withoutGroup(topic);
 
+/** A client's subscription as people write it. @param {Listed} subscription */
+const writtenSubscription = (subscription) =>
+    subscription.prefix || subscription.noFilter
+        ? writtenTopic(subscription)
+        : `${subscription.topic}?${readableFilter(subscription.expression)}`;
+
 /** "$share/<group>/", or ''. @param {string} topicFilter */
 const groupOf = (topicFilter) => /^\$share\/[^/]*\//.exec(topicFilter)?.[0] ?? '';
 

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The tab "Alarms": the broker's active alarms, a page at a time, and all that may be missing from that list.
+ */
+'use strict';
+
+const ALARMS_A_PAGE = 50;
+const MAX_UNLISTED = 50; /* rows of subscriptions that lack resolve */
+
+let alarmsOffset = 0;
+/** The places of the rows. They stay while the user is in the table, unless the question to the broker changes. */
+let alarmsLayout = {question: '', alarms: /** @type {ActiveAlarm[]} */ ([])};
+
+/** A link to the tab. @param {string} [client] show only its alarms */
+const alarmsAddress = (client) => '#alarms' + (client ? '&' + new URLSearchParams({of: client}) : '');
+
+/** The client whose alarms the address asks for. */
+const alarmsClient = () => new URLSearchParams(location.hash.slice(1)).get('of') ?? undefined;
+
+/** Subscriptions with equal filters give an alarm the same ID. @param {ActiveAlarm} alarm */
+const alarmKey = ({clientid, subscription, prefix, id}) => JSON.stringify([clientid, subscription, prefix, id]);
+
+/** "45 s", "12 min", "3 h 5 min", "2 d 4 h". @param {number} seconds */
+function durationOf(seconds) {
+    const [minutes, hours, days] = [60, 3600, 86400].map((unit) => Math.floor(seconds / unit));
+    if (days > 0) return `${count(days)} d ${hours % 24} h`;
+    if (hours > 0) return `${hours} h ${minutes % 60} min`;
+    return minutes > 0 ? `${minutes} min` : `${Math.max(0, seconds)} s`;
+}
+
+async function showAlarms() {
+    const [clientid, search, offset] = [alarmsClient(), input('alarm-search').value.trim(), alarmsOffset];
+    const [{alarms, totalCount, now}, unlisted, listable] = await Promise.all([
+        ask('listAlarms', {clientid, search, offset, count: ALARMS_A_PAGE}),
+        ask('listFilters', {clientid, withoutResolve: true, sort: 'clientid', count: MAX_UNLISTED}),
+        ask('listFilters', {clientid, search: '&resolve', count: 0}),
+    ]);
+    const question = JSON.stringify([clientid, search, offset]);
+    const keepsPlaces = isInUse($('active')) && question == alarmsLayout.question;
+    if (offset > 0 && offset >= totalCount && !keepsPlaces) return turnTo(totalCount - 1);
+    if (!keepsPlaces) alarmsLayout = {question, alarms};
+    /* Nothing above the table may change its height either. */
+    if (!keepsPlaces && !isInUse($('unlisted'))) showUnlisted(unlisted);
+    $('alarms-of').hidden = clientid === undefined;
+    show($('alarms-client'), clientid ?? '');
+    showAlarmsPager(offset, alarms.length, totalCount);
+    show($('no-active'), whyNoAlarms(search, listable.totalCount, unlisted.totalCount));
+    showAlarmRows(alarms, now, alarms.length == totalCount);
+}
+
+/**
+ * @param {string} search
+ * @param {number} nListable subscriptions with resolve
+ * @param {number} nUnlisted alarm subscriptions without it
+ */
+function whyNoAlarms(search, nListable, nUnlisted) {
+    if (nListable == 0) return 'No subscription has resolve, so the broker cannot say what is in alarm.';
+    const scope = nUnlisted ? ' among the subscriptions that have resolve' : '';
+    return search ? `No active alarm contains this${scope}.` : `No alarm is active${scope}.`;
+}
+
+/** Show the page that has a row. @param {number} index */
+function turnTo(index) {
+    alarmsOffset = Math.max(0, index - (index % ALARMS_A_PAGE));
+    refreshSoon();
+}
+
+/**
+ * The buttons are never disabled, because they would lose the focus.
+ * @param {number} offset
+ * @param {number} nShown
+ * @param {number} total
+ */
+function showAlarmsPager(offset, nShown, total) {
+    const isPaged = total > nShown;
+    const range = isPaged && nShown > 0 ? `${count(offset + 1)}–${count(offset + nShown)} of ` : '';
+    show($('alarms-shown'), total ? range + counted(total, 'active alarm') : '');
+    $('alarm-pages').hidden = !isPaged;
+    const targets = {oldest: 0, older: offset - ALARMS_A_PAGE, newer: offset + ALARMS_A_PAGE, newest: total - 1};
+    for (const [name, index] of Object.entries(targets)) {
+        const button = $(name + '-alarms');
+        const isAtEnd = name.startsWith('old') ? offset == 0 : offset + ALARMS_A_PAGE >= total;
+        button.ariaDisabled = String(isAtEnd);
+        button.onclick = isAtEnd ? null : () => turnTo(index);
+    }
+}
+
+/**
+ * Show the present alarms in the places of `alarmsLayout`.
+ * @param {ActiveAlarm[]} alarms
+ * @param {number} now by the broker's clock
+ * @param {boolean} areAll false: other pages have more
+ */
+function showAlarmRows(alarms, now, areAll) {
+    const present = new Map(alarms.map((alarm) => [alarmKey(alarm), alarm]));
+    const rows = alarmsLayout.alarms.map((placed) => {
+        const alarm = present.get(alarmKey(placed));
+        if (alarm) return make('tr', ...alarmCells(alarm), sinceCell(alarm, now));
+        const why = areAll ? 'No longer active' : 'No longer on this page';
+        return make('tr.departed', ...alarmCells(placed), make('td.since.no', why, make('p', '\u00a0')));
+    });
+    showRows('active', rows);
+    $('about-unconfirmed').hidden = !alarmsLayout.alarms.some(({phase}) => phase == 'unconfirmed');
+    const nDeparted = alarmsLayout.alarms.filter((placed) => !present.has(alarmKey(placed))).length;
+    showWaitingRows('waiting-alarms', present.size - (rows.length - nDeparted), nDeparted);
+}
+
+/** The device, the subscription and the client. @param {ActiveAlarm} alarm */
+function alarmCells({topic, per = {}, subscription, expression, prefix, clientid, offline}) {
+    const listed = {topic: subscription, expression, prefix};
+    const values = Object.entries(per).map(([name, value]) => make('div', `${plainText(name)}=${value}`));
+    return [
+        make('td.code.device', make('b', ...breakable(topic)), ...values),
+        make('td.code', make('a', {href: addressOfListed(listed)}, ...breakableText(writtenSubscription(listed)))),
+        alarmClientCell(listed, clientid, offline),
+    ];
+}
+
+/**
+ * @param {Listed} subscription
+ * @param {string} clientid
+ * @param {boolean} [isOffline]
+ */
+const alarmClientCell = (subscription, clientid, isOffline) =>
+    make('td', {'data-name': 'client'}, ...clientLink(subscription, clientid, isOffline));
+
+/**
+ * @param {ActiveAlarm} alarm
+ * @param {number} now
+ */
+const sinceCell = ({since, phase}, now) =>
+    make(
+        'td.since',
+        make('b', durationOf(now - since)),
+        ...(phase == 'unconfirmed' ? [' ', make('span.unconfirmed', 'unconfirmed')] : []),
+        make('p.soft', `since ${dateAndClockOf(1000 * since)}`),
+    );
+
+/** The alarm subscriptions that lack resolve. @param {Answers['listFilters']} answer */
+function showUnlisted({filters, totalCount}) {
+    $('unlisted-card').hidden = totalCount == 0;
+    show($('n-unlisted'), counted(totalCount, 'subscription'));
+    show($('unlisted-shown'), filters.length < totalCount ? `These are the first ${filters.length}.` : '');
+    const rows = filters.map((filter) =>
+        make(
+            'tr',
+            make('td.code', make('a', {href: addressOfListed(filter)}, ...breakableText(writtenSubscription(filter)))),
+            alarmClientCell(filter, filter.clientid, filter.offline),
+        ),
+    );
+    show($('unlisted'), ...rows);
+}
+
+/** The badge, and the alarms that the broker itself has lost track of. @param {Answers['getStats']} stats */
+function showAlarmCounts({alarms: {active, untracked, forgotten, lostAtStart}}) {
+    show($('n-alarms'), active ? count(active) : '');
+    if (isInUse($('active'))) return;
+    showSentences('alarms-missing', [
+        untracked + forgotten > 0 &&
+            `This list may lack ${counted(untracked + forgotten, 'alarm')}, because a client has reached its limit of active alarms. The broker's log names it.`,
+        lostAtStart > 0 &&
+            'This list may lack alarms, because the broker\'s last start could not restore them all. See "Problems".',
+    ]);
+}
+
+$('alarm-search').oninput = () => turnTo(0);
+addEventListener('hashchange', () => {
+    alarmsOffset = 0;
+    if (alarmsClient() !== undefined) input('alarm-search').value = ''; /* it would hide some of that client's alarms */
+});
