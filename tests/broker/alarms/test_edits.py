@@ -506,6 +506,24 @@ def test_a_later_worker_brings_the_watchdogs_that_its_group_has_inherited_meanwh
     assert site.devices(first, second) == ['t/0']
 
 
+@pytest.mark.parametrize('users', [['ann'] * 3, ['ann', 'bob', 'eve']], ids=['one login', 'several'])
+@pytest.mark.parametrize(
+    'text, before, during', [('partial&.t>30&.on=1', {'on': 1}, {'t': 35}), ('skip:first&.t>30', {'t': 1}, {'t': 35})]
+)
+def test_a_later_worker_brings_the_waits_that_need_a_report_from_before_the_rollout(text, before, during, users):
+    site = Site()
+    first, second, last = (
+        site.add_client(f'w{i}', group(f'becomes:10s&{text}'), user=user) for i, user in enumerate(users)
+    )
+    site.report('t/0', **before)
+    first.subscribe(group(f'becomes:20s&{text}'), 1)
+    site.report('t/0', **during)
+    second.subscribe(group(f'becomes:20s&{text}'), 1)
+    last.disconnect(0)
+    site.wait(21)
+    assert site.devices(first, second) == ['t/0']
+
+
 def test_a_topic_that_has_become_hidden_joins_no_watchdog():
     site = Site(acl=ALLOW_ALL)
     client = site.add_client('c', f't/%23?{WATCH}')
