@@ -63,3 +63,13 @@ def test_a_refused_start_with_saved_sessions(refusal):
     assert [len(broker.add_client(name).messages()) for name in ('filtered', 'plain')] == [1, 2]
     broker.publisher.publish('s', b'{"a":1}', b'{"a":9}', qos=1)
     assert [message.payload for message in broker.add_client('filtered').messages()] == [b'{"a":9}']
+
+
+def test_no_client_id_stops_the_start():
+    """At its start, the plugin adds and deletes a session with almost this ID."""
+    broker = PluginBroker()
+    broker.add_client('subscription-filter looks for its place', 't?.a>5').leave()
+    broker.restart()
+    broker.publisher.publish('t', b'{"a":1}', b'{"a":9}', qos=1)
+    client = broker.add_client('subscription-filter looks for its place')
+    assert [message.payload for message in client.messages()] == [b'{"a":9}']
