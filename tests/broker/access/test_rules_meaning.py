@@ -68,7 +68,7 @@ def test_each_rule_has_its_own_topic_for_one_message():
     broker = start(
         ('meters/+', {'write': '$topic[1] = $username', 'read': "$topic LIKE 'meters/%'"}),
         ('#', {'write': "$topic[0] = 'site'", 'read': "$topic[0] = 'site'"}),
-        ('site/meters/#', "$topic[2] = 'ann' AND .v = 1"),
+        ('site/meters/#', "$topic[1] = 'meters' AND .v = 1"),
         ('meters/#', "$topic[0] = 'meters'"),
         lines=MOUNTED,
     )
