@@ -2,9 +2,9 @@
  *
  * rule_decision: whether a rule allows a message.
  *
- * The expression of its part, `read` or `write`, must be true. That is not enough, because a subscriber may read the message
- * differently than the expression does: it may take the first of two values, or find a field in an array or in binary data.
- * So a part that is true can still *object*. An objection only ever denies.
+ * The expression of its part, `read` or `write`, must be true. That is not enough, because a subscriber may read the
+ * message differently than the expression does: it may take the first of two values, or find a field in an array or in
+ * binary data. So a part that is true can still *object*. An objection only ever denies.
  *
  * Each `message` belongs to the rules' schema, and is bound with the client's names.
  */
@@ -22,14 +22,15 @@ enum rule_objection {
     RULE_OBJECTION_SHAPE,       /* the part takes a field for missing, but the payload has another shape */
 };
 
-/* Why a part denies a message although its expression is true. `read` does not object to a payload if it is true whatever
- * that contains, as for an administrator. */
+/* Why a part denies a message although its expression is true. `read` does not object to a payload if it is true
+ * whatever that contains, as for an administrator. */
 enum rule_objection rule_part_objection(const struct rule *rule, struct sf_message *message, bool is_write);
 
 /* Whether `read` may object to a message. false holds for all clients. This reads the payload, if `read` has a path. */
 bool rule_read_may_object(const struct rule *rule, struct sf_message *message);
 
-/* Whether `read` objects to no payload of which sf_message_is_plain_object holds. That test serves all such rules at once. */
+/* Whether `read` objects to no payload of which sf_message_is_plain_object holds. That test serves all such rules at
+ * once. */
 static inline bool rule_read_accepts_plain_objects(const struct rule *rule) {
     return !rule->inputs[false].has_list_path && rule->no_history == NULL;
 }

@@ -164,7 +164,7 @@ def test_only_readers_who_may_read_any_payload_get_a_repeat(template, exempt):
 
 
 def test_a_rule_that_accepts_an_unknown_condition_exempts_nobody():
-    broker = start(('t', "(.level > 5) IS NULL"))
+    broker = start(('t', '(.level > 5) IS NULL'))
     check(broker, [('t', b'{"level":9,"level":"open"}', False), ('t', b'{"level":"open"}', True)])
 
 
