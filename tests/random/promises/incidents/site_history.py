@@ -84,8 +84,9 @@ class Alarm:
 
 
 NO_READINGS = (Says.NULL, Says.UNAVAILABLE, Says.WILL)
+HOT = Alarm('hot', oddities=(*NO_READINGS, Says.HEALTHY_WILL))
 ALARMS = [
-    Alarm('hot', oddities=(*NO_READINGS, Says.HEALTHY_WILL)),
+    HOT,
     Alarm('band', limit=20, band=5, oddities=(Says.UNAVAILABLE, Says.WILL)),
     Alarm('either', fields='tu', limit=20, oddities=(Says.UNAVAILABLE, Says.WILL)),
     Alarm('gateway', has_per=True, is_prefix=True, oddities=(Says.NULL,)),
@@ -128,7 +129,7 @@ WEIGHTS = {
     'publish': 40, 'burst': 12, 'wait': 14, 'noise': 4, 'rest': 2,
     'subscribe': 4, 'edit': 6, 'stall': 3, 'leave': 3, 'cut': 3, 'come_back': 10,
     'save': 2, 'reload': 1, 'restart': 1, 'crash': 1, 'crash_during': 1,
-    'deploy': 2,  # a restart or a crash, and then an edit
+    'raise_threshold': 1, 'crash_unread': 1,
 }
 # fmt: on
 
@@ -141,6 +142,25 @@ def random_report(random: Random, alarm: Alarm) -> Report:
     # A retained report that equals the last may be a bridge's repeat, so a watchdog does not take it for a recovery.
     stamp = random.randrange(1, 10**9) if (alarm.is_watchdog or alarm.tree) and device == 0 else 0
     return Report(f'{alarm.level}/{device}', says, t, u, sensor, random.randrange(3), stamp)
+
+
+def raise_threshold(random: Random, pager: Pager) -> Iterator[Step]:
+    """Faults change, the broker starts again, and the pager comes back with a higher threshold."""
+    yield 'come_back', pager.name
+    yield 'edit', pager.name, HOT
+    for values in [0, 0, 0], random.choices([12, 25], k=N_DEVICES), random.choices([12, 25, 25], k=N_DEVICES):
+        yield 'publish', *(Report(f'hot/{device}', t=t) for device, t in enumerate(values))
+    yield (random.choice(['crash', 'restart']),)
+    yield 'come_back', pager.name
+    yield 'edit', pager.name, replace(HOT, limit=20)
+
+
+def crash_unread(random: Random, pager: Pager) -> Iterator[Step]:
+    """Starts and ends are on their way to the pager when the broker dies."""
+    yield 'come_back', pager.name
+    yield 'stall', pager.name
+    yield 'publish', *(random_report(random, random.choice(pager.alarms)) for _ in range(12))
+    yield ('crash',)
 
 
 def random_steps(random: Random, pagers: list[Pager], n_steps: int) -> Iterator[Step]:
@@ -162,13 +182,10 @@ def random_steps(random: Random, pagers: list[Pager], n_steps: int) -> Iterator[
             yield name, pager.name, replace(alarm, **random.choice(EDITS.get(alarm.name, [{}])))
         elif name in ('subscribe', 'stall', 'leave', 'cut', 'come_back'):
             yield name, pager.name
-        elif name == 'deploy':
-            alarm = random.choice([each for each in alarms if each.name in EDITS])
-            owner = random.choice([each for each in pagers if alarm in each.alarms])
-            yield 'publish', *(random_report(random, alarm) for _ in range(8))
-            yield (random.choice(['crash', 'restart']),)
-            yield 'come_back', owner.name
-            yield 'edit', owner.name, replace(alarm, **random.choice(EDITS[alarm.name]))
+        elif name == 'raise_threshold':
+            yield from raise_threshold(random, random.choice([each for each in pagers if HOT in each.alarms]))
+        elif name == 'crash_unread':
+            yield from crash_unread(random, pager)
         else:
             yield (name,)
 
@@ -181,14 +198,15 @@ def random_history(seed: int, n_steps: int) -> History:
         alarms[:4],
         alarms[4:7],
         alarms[7:],
-        ALARMS[:1],
+        [HOT],
         [a for a in [*ALARMS, OVERLAPPING] if a.level == 'quiet'],
     ]
     pagers = [
         Pager(f'pager{i}', share, 1 + (seed // 4 + i) % 2, random.choice([1, 3, 20]), random.random() < 0.7)
         for i, share in enumerate(shares)
     ]
-    steps: list[Step] = [('save',)] if random.random() < 0.8 else []
+    # With mosquitto.db, an early crash loses the sessions.
+    steps: list[Step] = [*crash_unread(random, pagers[0])] if seed % 8 == 6 else [('save',)]
     steps += random_steps(random, pagers, n_steps)
     store, queue = ['mosquitto.db', 'sqlite'][seed % 2], [SMALL_QUEUE, 1000][seed // 2 % 2]
     return History(store, queue, random.random() < 0.5, pagers, steps)
