@@ -129,7 +129,7 @@ WEIGHTS = {
     'publish': 40, 'burst': 12, 'wait': 14, 'noise': 4, 'rest': 2,
     'subscribe': 4, 'edit': 6, 'stall': 3, 'leave': 3, 'cut': 3, 'come_back': 10,
     'save': 2, 'reload': 1, 'restart': 1, 'crash': 1, 'crash_during': 1,
-    'raise_threshold': 1, 'crash_unread': 1,
+    'raise_threshold': 2, 'crash_unread': 1,
 }
 # fmt: on
 
@@ -148,9 +148,9 @@ def raise_threshold(random: Random, pager: Pager) -> Iterator[Step]:
     """Faults change, the broker starts again, and the pager comes back with a higher threshold."""
     yield 'come_back', pager.name
     yield 'edit', pager.name, HOT
-    for values in [0, 0, 0], random.choices([12, 25], k=N_DEVICES), random.choices([12, 25, 25], k=N_DEVICES):
+    for values in [0, 0, 0], random.choices([12, 12, 25], k=N_DEVICES), random.choices([12, 25, 25], k=N_DEVICES):
         yield 'publish', *(Report(f'hot/{device}', t=t) for device, t in enumerate(values))
-    yield (random.choice(['crash', 'restart']),)
+    yield (random.choice(['crash', 'crash', 'restart']),)
     yield 'come_back', pager.name
     yield 'edit', pager.name, replace(HOT, limit=20)
 
