@@ -48,7 +48,7 @@ struct sent_alarm {
     struct charge charge;
     uint64_t topic_hash; /* if it is in sent_alarms.by_topic; otherwise 0 */
     uintptr_t identity;  /* handover.identity, if it may be mistaken; otherwise 0 */
-    enum sent_state state;
+    enum sent_state state : 8;
     bool is_only_for_doubt; /* it is kept only because it may be mistaken; the journal omits it */
     union {
         uint32_t save;      /* SENT_UNSAVED: broker_saves.number when it left */
