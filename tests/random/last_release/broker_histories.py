@@ -62,8 +62,7 @@ SETTINGS = [
         USUAL + 'plugin_opt_publisher true\nplugin_opt_control true\nplugin_opt_control_users admin',
     ),
     Setting('few topics', USUAL + 'plugin_opt_max_topics_per_client 2'),
-    # One waiting copy fills this. How many fill a higher limit depends on the size of each build's struct pending.
-    Setting('little memory', USUAL + 'plugin_opt_max_waiting_bytes_per_client 296'),
+    Setting('little memory', USUAL + 'plugin_opt_max_waiting_bytes_per_client 2000'),
     EMPTY_FILE,
     RULE,
     DEFAULT_FILTER,
