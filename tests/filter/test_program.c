@@ -18,6 +18,7 @@ static const char *const expressions[] = {
     "sql:a IN ('x', 'y') OR a IN ('x', 5, -6.5, 'longer than a word') OR a BETWEEN 1 AND 5",
     "sql:(a = 1) = (b = 2) AND a + b * 2 > -c AND (d - 1) IS NULL AND (e < 5) IS NOT NULL",
     "sql:a STARTSWITH 'x' OR a STARTSWITH 'longer than a word' OR a ENDSWITH 'x' OR a CONTAINS 'x'",
+    "sql:a[*] = 'x' OR a[*] > 5",
 };
 
 struct fixture {
