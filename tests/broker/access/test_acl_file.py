@@ -243,6 +243,14 @@ def test_a_group_watches_what_one_member_may_read():
             assert [topics(member) for member in members] == [[], ['t/a']]
 
 
+def test_no_job_is_lost_at_a_later_member_to_whom_no_pattern_applies():
+    broker = PluginBroker(acl=WRITE_ALL + 'pattern read jobs\npattern read devices/%c\n')
+    workers = [broker.add_client(name, f'$share/g/jobs?.v>{n}') for name, n in (('a', 1), ('b+', 1), ('c', 2))]
+    for _ in range(40):
+        report(broker, 'jobs', v=3)
+    assert sum(len(topics(worker)) for worker in workers) == 40
+
+
 def test_a_known_topic_is_followed_while_it_is_hidden():
     broker = PluginBroker(acl=ALLOW_ALL)
     options = 'becomes&.v>1', 'becomes:1m&.v>1', 'silent:1m', 'becomes&per:.id&.v>1'
