@@ -29,6 +29,7 @@ enum note_audience {
 
     NOTE_UNREADABLE = 16, /* with NOTE_FOR_OPERATOR: a message could not be read, so the filter may be right */
     NOTE_MINOR = 32,
+    NOTE_EVEN_IF_OFF = 64, /* it is no guess, so plugin_opt_notes does not apply */
 };
 
 struct note {

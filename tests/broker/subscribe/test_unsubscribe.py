@@ -88,6 +88,7 @@ def test_the_bare_topic_and_each_spelling_of_the_filter_end_it():
         ('$share/g/t?.v>1', '$share/g/t'),
         ('$share/g/t?sql:TRUE', '$share/g/t?sql:TRUE'),
         ('$share/g/t', '$share/g/t?sql:TRUE'),
+        ('a%3Fb?.v>1', 'a%3Fb?'),
         ('default', 'default'),
         ('default', 'default?.v>5'),
     ]:
@@ -173,16 +174,23 @@ def test_a_filter_that_a_restart_has_lost_ends_its_subscription():
     assert arrivals(broker, client) == []
 
 
-def test_the_log_names_a_worker_that_stays():
-    broker = PluginBroker()
-    broker.add_client('c', '$share/g/t?.v>2').unsubscribe('$share/g/t?.v>1')
-    broker.wait(1)
-    [line] = [line for line in broker.new_log().splitlines() if GOES_ON in line]
-    assert 'client c' in line and '$share/g/t' in line
+@pytest.mark.parametrize('notes', ['filters', 'none'])
+def test_the_log_names_each_worker_that_stays(notes):
+    broker = PluginBroker(f'plugin_opt_notes {notes}\n')
+    for name, text, named, way_out in (
+        ('suffix', '$share/g/t?.v>2', '$share/g/t?.v>1', 'without a filter'),
+        ('prefix', '$share/g/?.v>2/t', '$share/g/?.v>1/t', 'with the prefix ?.v>2/'),
+        ('bare', '$share/g/?.v>2/t', '$share/g/t', 'with the prefix ?.v>2/'),
+    ):
+        assert broker.add_client(name, text).unsubscribe(named) == NO_SUBSCRIPTION
+        broker.wait(1)
+        [line] = [line for line in broker.new_log().splitlines() if 'it goes on' in line]
+        assert f'client {name}' in line and '$share/g/t' in line and line.endswith(f'unsubscribe {way_out}')
 
 
-def test_a_client_that_keeps_editing_does_not_fill_the_log():
-    broker = PluginBroker()
+@pytest.mark.parametrize('notes', ['filters', 'none'])
+def test_a_client_that_keeps_editing_does_not_fill_the_log(notes):
+    broker = PluginBroker(f'plugin_opt_notes {notes}\n')
     client = broker.add_client('c', 't?.v>0')
     for n in range(30):
         client.subscribe(f't?.v>{n + 1}', 1)
