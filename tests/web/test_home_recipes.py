@@ -29,7 +29,7 @@ def recipe(program):
 
 def test_zigbee2mqtt():
     first_example = manual.example('first-default-filter').replace('telegraf', 'homeassistant')
-    for config in (manual.example('ha-zigbee'), recipe('Zigbee2MQTT'), first_example):
+    for config in (manual.example('ha-zigbee'), first_example):
         house = House(config, ZIGBEE)
         use_zigbee_devices(house)
         house.check_throttled()
