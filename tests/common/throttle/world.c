@@ -118,8 +118,8 @@ void world_wait(struct world *w, uint64_t now_ms) {
 }
 
 struct throttle_message *world_message(const char *topic, const char *payload) {
-    static char json[1024];
-    static char own[1200];
+    static char json[10000];
+    static char own[10200];
     static struct throttle_message message;
     bool is_will = topic[0] == '^';
     topic += is_will;
