@@ -202,6 +202,37 @@ def test_a_crash_after_an_edit_repeats_an_unacknowledged_alarm(form):
     assert set(site.devices(*site.clients['t'])) == {'t/0'}
 
 
+@pytest.mark.parametrize('has_left', [False, True])
+@pytest.mark.parametrize(
+    'form, edited, battery',
+    [
+        ('suffix', 'becomes&.battery<20', 90),
+        ('suffix', 'becomes&.battery<20', 5),
+        ('suffix', 'silent:1h', 90),
+        ('worker', 'becomes&.battery<20', 90),
+        ('prefix', 'becomes&.leak=true&.battery<20', 90),
+    ],
+)
+def test_the_new_filter_does_not_keep_a_crash_from_repeating_an_unacknowledged_alarm(form, edited, battery, has_left):
+    site = Subscribers(form, {'t': 'becomes&.leak=true'})
+    site.save()
+    site.clients['t'][0].leave()
+    site.connect(window=1)
+    [client] = site.clients['t']
+    site.report(*([] if has_left else ['t/first']), 't/0', leak=True, battery=50, qos=1)
+    site.edit({'t': edited})
+    if not has_left:
+        client.take(set())
+        client.ping()
+    site.report('t/0', leak=True, battery=battery, qos=1)
+    site.wait(1)
+    site.restart(crashes=True)
+    site.connect()
+    site.wait(1)
+    alarms = [json.loads(m.payload)['battery'] for m in site.take(*site.clients['t']) if m.topic.endswith('t/0')]
+    assert set(alarms) == {50} | {battery} - {90}
+
+
 @pytest.mark.parametrize('form', FORMS)
 def test_a_client_at_its_limit_keeps_all_watchdogs(form):
     site = Subscribers(form, {'t': WATCH}, lines=f'plugin_opt_max_topics_per_client {len(DEVICES)}')

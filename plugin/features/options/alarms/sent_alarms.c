@@ -60,12 +60,22 @@ static uint64_t detached_key(uint64_t key, const struct deferred_message *messag
     return key + message->number * UINT64_C(0x9e3779b97f4a7c15);
 }
 
+static uint64_t key_of(const struct throttle_ticket *ticket, const struct deferred_message *message) {
+    return ticket->is_detached ? detached_key(ticket->key, message) : ticket->key;
+}
+
+struct sent_alarm *sent_alarms_find_kept(const struct pending *copy) {
+    struct sent_alarm *sent =
+        copy->message == NULL ? NULL : sent_alarms_find(copy->schedule, key_of(&copy->ticket, copy->message));
+    return sent != NULL && sent->message == copy->message ? sent : NULL;
+}
+
 /* Replace the alarm of a key. The caller must append the new one to the list of its state. NULL: out of memory. */
 static struct sent_alarm *add(struct schedule *schedule, enum sent_state state, const struct throttle_ticket *ticket,
                               struct deferred_message *message) {
     struct sent_alarms *all = &schedule->outboxes->sent;
     struct sent_alarm *sent = malloc(sizeof *sent);
-    const uint64_t key = ticket->is_detached ? detached_key(ticket->key, message) : ticket->key;
+    const uint64_t key = key_of(ticket, message);
     sent_alarms_drop(sent_alarms_find(schedule, key));
     if (sent == NULL || !map_reserve(&all->by_key) || !map_reserve(&all->by_topic)) {
         free(sent);
@@ -254,13 +264,18 @@ void sent_alarms_merge(struct schedule *schedule, const struct schedule *from) {
     }
 }
 
+/* Whether a newer alarm of its key makes up for the loss of a copy. */
+static bool is_replaced(const struct pending *copy) {
+    const uint64_t key = copy->ticket.key;
+    return !copy->ticket.is_detached &&
+           (pending_newest_own(copy->schedule, key) != copy || sent_alarms_find_denied(copy->schedule, key) != NULL);
+}
+
 void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     struct schedule *schedule = copy->schedule;
     struct outboxes *outboxes = schedule->outboxes;
     struct sent_alarms *all = &outboxes->sent;
-    if (!schedule->has_alarms || qos == 0 || !is_worth_keeping(copy) || copy->has_ended ||
-        pending_newest_own(schedule, copy->ticket.key) != copy ||
-        sent_alarms_find_denied(schedule, copy->ticket.key) != NULL) {
+    if (!schedule->has_alarms || qos == 0 || !is_worth_keeping(copy) || copy->has_ended || is_replaced(copy)) {
         return;
     }
     look_for_saves(all, copy->handover.order);
@@ -269,10 +284,7 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     if (!may_be_saved && (all->saves == NULL || !all->saves->keeps_removed)) {
         return; /* only persist-sqlite saves after a Clean Start */
     }
-    /* The client most likely has the alarm now, so the present filter may end it. A retry has lost its key. */
-    struct throttle_ticket ticket = copy->ticket;
-    ticket.is_detached &= copy->n_denials > 0 || copy->is_resent;
-    struct sent_alarm *sent = copy->message == NULL ? NULL : add_unsaved(schedule, &ticket, copy->message);
+    struct sent_alarm *sent = copy->message == NULL ? NULL : add_unsaved(schedule, &copy->ticket, copy->message);
     if (sent == NULL) {
         limit_warning_few_bytes(&outboxes->warnings, LIMIT_SENT_NOT_KEPT, session->id, schedule->budget,
                                 &outboxes->host.all);

@@ -85,8 +85,8 @@ bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ti
                              struct deferred_message *message, unsigned n_denials, uint64_t due_ms)
     __attribute__((warn_unused_result));
 
-/* Set is_detached in a denied or restored alarm, and give it a key that no message has. Then only a deletion of its topic
- * ends it. Without memory, nothing changes. */
+/* Set is_detached in an alarm, and give it a key that no message has. Then only a deletion of its topic ends it.
+ * Without memory, nothing changes. */
 void sent_alarms_detach(struct sent_alarm *sent);
 
 /* Keep an alarm from the state file. false: out of memory. */
@@ -99,7 +99,10 @@ void sent_alarms_resend(struct outbox *outbox);
 /* The alarm of a key. NULL: there is none. */
 struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t key);
 
-/* The same, but only if it is a denied one. */
+/* The alarm that sent_alarms_keep has made of a copy. NULL: there is none. */
+struct sent_alarm *sent_alarms_find_kept(const struct pending *copy);
+
+/* The alarm of a key, but only if it is a denied one. */
 struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key);
 
 /* Tell the alarm observer about one sent alarm, or about all of a schedule. */
