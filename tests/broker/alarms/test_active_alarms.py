@@ -6,6 +6,7 @@ import json
 import pytest
 from incidents import HOT, Site, letter, pairs
 from mqtt import publication
+from plugin_broker import CONTROL_TOPIC
 
 PER = 'p?becomes&resolve&per:.id&.t>10'
 LIMITS = ['max_waiting_bytes_per_client', 'max_waiting_bytes']
@@ -84,6 +85,24 @@ def test_list_is_paged_and_searched():
         assert topics(site.alarms(search=search)) == [found]
     for wrong in {'count': -1}, {'offset': 'a'}, {'search': 1}:
         assert 'error' in site.response('listAlarms', **wrong)
+
+
+@pytest.mark.parametrize('arguments', [{}, {'search': 'pager'}], ids=['all', 'searched'])
+def test_alarms_that_end_between_the_slices_of_a_list(arguments):
+    site = Site(HOT, PER)
+    site.publisher.ping(b''.join(publication('p', b'{"id":%d,"t":11}' % i) for i in range(200)))
+    site.say(11)
+    site.hear()
+    site.clocks.step_each_reading(3000)  # a slice is over after three rows
+    command = json.dumps({'commands': [{'command': 'listAlarms', 'count': 1000, **arguments}]}).encode()
+    site.publisher.subscribe(CONTROL_TOPIC + '/response')
+    site.publisher.publish(CONTROL_TOPIC, command)
+    site.publisher.publish('p', b'', retain=True)
+    while not site.publisher.inbox:
+        site.publisher.ping()
+    *ended, last = json.loads(site.publisher.inbox[0].payload)['responses'][0]['data']['alarms']
+    assert 0 < len(ended) < 200 and last['topic'] == 't/1'
+    assert [row['per']['.id'] for row in ended] == [str(i) for i in range(len(ended))]
 
 
 def test_long_rows_fill_the_answer_early():
