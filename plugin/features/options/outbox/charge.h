@@ -5,6 +5,9 @@
  * An object's size changes with its message, and its payer with an edit or a share group's first member. If each such
  * change adjusted the counters by hand, one mistake would leave a client with too little room for good. So an object has
  * a *charge*, which remembers what it has added to which *account*, and takes back exactly that.
+ *
+ * A watchdog would grow by a charge for its message and another for its deferral. So these two remember only their bytes
+ * and find their budget otherwise: see deferred_message.c, and set_charge in common/throttle/records.c.
  */
 #ifndef PLUGIN_CHARGE_H
 #define PLUGIN_CHARGE_H
