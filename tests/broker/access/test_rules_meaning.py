@@ -150,6 +150,13 @@ def test_read_denies_a_repeat_of_what_it_reads():
     )
 
 
+@pytest.mark.parametrize('path', ['.e[-1].to', '.e[0].to', ".e[n:'t'].to", '.e[*].to'])
+def test_a_repeat_is_denied_after_another_rule_has_read_the_payload(path):
+    broker = start(('t', '.kind = 1'), ('t', f"{path} = 'ann'"))
+    once, twice = (b'{"kind":1,"e":[{"n":"t",%s}]}' % to for to in (b'"to":"ann"', b'"to":"bob","to":"ann"'))
+    check(broker, [('t', twice, False), ('t', once, True)])
+
+
 @pytest.mark.parametrize(
     'exempt',
     ["$username = 'admin' OR $clientid = 'log'", "$topic[1] = 'a' AND $username = 'admin' OR $clientid = 'log'"],
