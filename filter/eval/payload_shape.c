@@ -130,13 +130,6 @@ bool sf_payload_is_meant_as_json(struct sf_text payload) {
 
 /* ---- phrases --------------------------------------------------------------------------------------------------- */
 
-/* The first brackets of a log line, as in "[INFO] started", have a blank and words after them. */
-static bool is_like_array(struct sf_text text) {
-    const struct sf_text after = sf_text_from(text, sf_text_before(text, ']').bytes);
-    return sf_payload_parts(text) != 0 &&
-           (!sf_text_starts_with(after, "] ") || text.data[text.bytes - 1] == ']');
-}
-
 bool sf_payload_is_phrase(struct sf_text text) {
     bool has_bracket = false;
     bool is_ascii = true;
@@ -153,5 +146,5 @@ bool sf_payload_is_phrase(struct sf_text text) {
         has_bracket |= c == '[';
         is_ascii &= sf_is_ascii(c);
     }
-    return (is_ascii || sf_utf8_is_valid(text)) && !(has_bracket && is_like_array(text));
+    return is_ascii || sf_utf8_is_valid(text);
 }

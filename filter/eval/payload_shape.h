@@ -30,7 +30,7 @@ bool sf_payload_is_meant_as_json(struct sf_text payload);
 enum { SF_PHRASE_BYTES = 32 };
 
 /* For a payload of at most SF_PHRASE_BYTES, after sf_json_strip: whether it is empty or one line of words, such as a
- * will, a time or a reading with its unit. It is not if it has binary data, or the signs of JSON, XML or name=value. */
+ * will, a time or a reading with its unit. It is not if it has binary data, or names as in JSON, XML or name=value. */
 bool sf_payload_is_phrase(struct sf_text text);
 
 #endif
