@@ -26,8 +26,9 @@ enum rule_objection {
  * whatever that contains, as for an administrator. */
 enum rule_objection rule_part_objection(const struct rule *rule, struct sf_message *message, bool is_write);
 
-/* Whether `read` may object to a message. false holds for all clients. This reads the payload, if `read` has a path. */
-bool rule_read_may_object(const struct rule *rule, struct sf_message *message);
+/* Whether `read` may object to a repeat, the history or the shape of a payload. false holds for all clients. This reads
+ * the payload, if `read` has a path. */
+bool rule_read_may_object_to_payload(const struct rule *rule, struct sf_message *message);
 
 /* Whether `read` objects to no payload of which sf_message_is_plain_object holds. That test serves all such rules at
  * once. */
@@ -38,9 +39,6 @@ static inline bool rule_read_accepts_plain_objects(const struct rule *rule) {
 #define RULE_FALSE_PUBLISHER                                                                                           \
     "the User Property " PROPERTY_PUBLISHER " or " PROPERTY_PUBLISHER_USER                                             \
     " names another client or user than the one that publishes"
-
-/* Whether a message names another publisher than its client. Call this only if rules->checks_publisher. */
-bool rules_see_false_publisher(const struct rules *rules, struct sf_message *message);
 
 /* Which rule denies a message, and why. */
 struct rule_denial {

@@ -130,21 +130,26 @@ bool sf_payload_is_meant_as_json(struct sf_text payload) {
 
 /* ---- phrases --------------------------------------------------------------------------------------------------- */
 
+static bool has_quote_after_bracket(struct sf_text text) {
+    return sf_text_has(sf_text_from(text, sf_text_before(text, '[').bytes), '"');
+}
+
+/* The loop has a fixed length and no branches, so that it can be vectorized. */
 bool sf_payload_is_phrase(struct sf_text text) {
-    bool has_bracket = false;
-    bool is_ascii = true;
-    for (size_t at = 0; at < text.bytes; at++) {
-        const char c = text.data[at];
-        if (c >= 'a' && c <= 'z') {
-            continue;
-        }
-        /* A line break is refused at the start too, because Protobuf often begins with that byte. */
-        const bool is_control = (unsigned char)c < ' ' || c == '\x7F';
-        if (is_control || c == '{' || c == '<' || c == '=' || (c == '"' && has_bracket)) {
-            return false;
-        }
-        has_bracket |= c == '[';
-        is_ascii &= sf_is_ascii(c);
+    char padded[SF_PHRASE_BYTES];
+    if (text.bytes > sizeof padded) {
+        return false;
     }
-    return is_ascii || sf_utf8_is_valid(text);
+    memset(padded, ' ', sizeof padded);
+    sf_copy(padded, text.data, text.bytes);
+    uint8_t n_refused = 0;
+    uint8_t n_doubtful = 0;
+    for (size_t i = 0; i < sizeof padded; i++) {
+        const unsigned char c = (unsigned char)padded[i];
+        /* A line break is refused at the start too, because Protobuf often begins with that byte. */
+        n_refused += (uint8_t)((c < ' ') | (c == 0x7F) | (c == '{') | (c == '<') | (c == '='));
+        n_doubtful += (c > 0x7F) | (c == '"');
+    }
+    return n_refused == 0 &&
+           (n_doubtful == 0 || (sf_utf8_is_valid(text) && !has_quote_after_bracket(text)));
 }

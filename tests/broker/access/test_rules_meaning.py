@@ -242,6 +242,7 @@ def test_a_client_cannot_name_another_publisher():
         ('bob', 'd/1', [ann, ('publisher_user', 'bob')], False),
         ('ann', 'd/1', [ann, ('publisher', 'bob-1')], False),
         ('ann', 'd/1', [ann, ('publisher', 'ann-1')], True),
+        ('ann', 'd/1', [ann, ann], True),
         ('bob', 'books', [('publisher', 'Penguin')], True),
         ('bob', 'r', [('received', 'yes')], True),
     ]
@@ -251,6 +252,10 @@ def test_a_client_cannot_name_another_publisher():
     assert "from client bob-1 on 'd/1', because the User Property publisher or publisher_user names" in broker.new_log()
     answer = broker.control('testRules', access='write', topic='d/1', username='bob', properties=[list(ann)])
     assert (answer['allowed'], answer['rule']) == (False, 'r0') and 'names another' in answer['reason']
+    for first, is_allowed in ('ann', True), ('bob', False):
+        properties = [['publisher_user', first], list(ann)]
+        answer = broker.control('testRules', access='write', topic='d/1', username='ann', properties=properties)
+        assert answer['allowed'] == is_allowed
 
 
 def test_a_will_cannot_name_another_publisher():
