@@ -45,7 +45,8 @@ enum incident_step {
 enum incident_step incidents_take(struct incidents *incidents, struct recovery_report report,
                                   const struct throttle_ticket *ticket);
 
-/* Report the start of an alarm that throttle_due has returned. A NUL follows its topic. */
+/* Report the start of an alarm that throttle_due has returned. A NUL follows its topic. `alarm.is_retained` need not
+ * be set. */
 void incidents_take_due(struct incidents *incidents, struct recovery_alarm alarm, const struct throttle_ticket *ticket);
 
 #endif

@@ -55,6 +55,20 @@ def test_a_will_frees_no_trapped_passenger(will, retains):
     assert site.heard() == ['recovered A']
 
 
+@pytest.mark.parametrize('restarts', [False, True])
+def test_a_repeat_of_the_retained_report_from_before_the_will_revives_no_sensor(restarts):
+    site = Site('t?silent:1m&resolve')
+    site.report({'t': 1}, retain=True)
+    site.die(b'offline')
+    assert site.heard(60) == ['firing A']
+    if restarts:
+        site.restart_with_pager()
+    site.report({'t': 1}, retain=True)  # as from a bridge that reconnects
+    assert site.heard() == []
+    site.report({'t': 2}, retain=True)
+    assert site.heard() == ['recovered A']
+
+
 def test_a_will_disarms_no_watchdog():
     site = Site('t?silent:1m&resolve&while&.state=run')
     site.report(RUN)

@@ -139,8 +139,10 @@ def random_report(random: Random, alarm: Alarm) -> Report:
     device = random.randrange(alarm.has_per, N_DEVICES)  # a topic can retain only one of its sensors
     sensor = random.randrange(2) if alarm.has_per else 0
     t, u = random.choice(VALUES), random.choice(VALUES)
-    # A retained report that equals the last may be a bridge's repeat, so a watchdog does not take it for a recovery.
+    # A retained report may be a bridge's repeat if it equals the last, or follows a will that is not retained. A watchdog
+    # does not take it for a recovery. broker/alarms/test_evidence.py and common/throttle/test_recovery.c have both cases.
     stamp = random.randrange(1, 10**9) if (alarm.is_watchdog or alarm.tree) and device == 0 else 0
+    says = Says.READING if stamp and says is Says.WILL else says
     return Report(f'{alarm.level}/{device}', says, t, u, sensor, random.randrange(3), stamp)
 
 
