@@ -78,11 +78,13 @@ def test_list_is_paged_and_searched():
     for search, found in (
         ('T/B', 't/b'),
         ('pump9', 'p'),
+        ('.id=pump', 'p'),
         ('second', 'p'),
         ('per:', 'p'),
         (page['alarms'][0]['id'], 't/c'),
     ):
         assert topics(site.alarms(search=search)) == [found]
+    assert site.alarms(search=page['alarms'][0]['id'][:4]) == [], 'a number in a name would find arbitrary alarms'
     for wrong in {'count': -1}, {'offset': 'a'}, {'search': 1}:
         assert 'error' in site.response('listAlarms', **wrong)
 
