@@ -795,7 +795,7 @@ function read(filter) {
             const relation = {'<>': '!=', 'IS NOT': '!=', IS: '='}[sign] ?? sign;
             const plain = (text) => decodeURIComponent(text.replace(/['"]/g, ''));
             const [path, constant] = [plain(name).replaceAll(' ', '%20'), plain(value).toLowerCase()];
-            return {name: path, relation, value: constant, text: path + relation + constant};
+            return {name: path, relation, value: constant, text: path + relation + constant, needsNull: sign == 'IS'};
         },
     );
     const options = clauses.filter((clause) => !/[<=>]/.test(clause));
@@ -908,7 +908,8 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
     assert.strictEqual(textOf(confirmed.proposals[0]), textOf(proposals[0]), 'the preview has another subscription');
     const shown = (isAny ? anyPath(menu.field) : menu.field?.path) + comparisonOf(relation, value.toLowerCase());
     const hasShown = ({filter}) => read(filter).conditions.some(({text}) => text == shown);
-    const isImpossible = why.includes('nothing would arrive');
+    const getter = read(proposals[0].filter).options.find((option) => option.startsWith('get:'));
+    const isImpossible = getter == 'get:' + shown.replace(/=null$/, '');
     if (lit.includes('if') || (isTyped && value != '' && !isImpossible))
         assert(hasShown(proposals[0]), 'the condition is dropped');
     else assert(!hasShown(proposals[0]), 'the row "If" is dimmed');
@@ -917,6 +918,10 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
         const argument = (kind) =>
             options.find((option) => option.startsWith(kind + ':'))?.slice(kind.length + 1) ?? '';
         const lacks = (what) => `"${proposal.label}" lacks ${what}: ${textOf(proposal)}`;
+        assert(
+            !conditions.some(({name, needsNull}) => needsNull && name == argument('get')),
+            lacks('a value to deliver'),
+        );
         if (lit.includes('scope') && (proposal == proposals[0] || changes.scope))
             assert.strictEqual(proposal.topic, scope, lacks('the topics'));
         const isBeside = proposal.name == 'new' && proposals[0].name != 'new';
