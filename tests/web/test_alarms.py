@@ -109,6 +109,8 @@ def test_without_resolve_neither_the_tab_nor_the_preview_looks_complete() -> Non
     check_accessibility()
     broker.subscribe('doors', 'door?becomes&resolve&.open=true')
     says('#no-active', 'No alarm is active among the subscriptions that have resolve.')
+    browser.run('location.hash = "#alarms&of=pager-warm"')
+    says('#no-active', 'No subscription of this client has resolve')
 
     try_filter('nothing/+', 'silent:10s')
     says('#no-messages', 'No message has arrived yet')
@@ -150,6 +152,37 @@ def test_rows_stay_current_but_do_not_move_under_the_pointer() -> None:
     broker.start()
 
 
+def test_rows_do_not_move_under_a_finger() -> None:
+    """The first row also loses its mark "unconfirmed", and the buttons for pages are no longer needed."""
+    broker = start()
+    devices, client = Client(broker), pager(broker, 'pager', WARM)
+    devices.publish([freezer(i, 0) for i in range(51)])
+    client.subscribe(WARM.replace('-10', '-5'))
+    browser.look(390, 844, has_touch=True)
+    open_alarms(broker)
+    place = 'return document.querySelector("#active tr:nth-child(2)").getBoundingClientRect().top'
+    browser.touch('#active tr:nth-child(2) .since b')
+    before = browser.run(place)
+    devices.publish([freezer(0, -20)])
+    says('#waiting-alarms', '1 row to add, 1 row to remove')
+    assert browser.run(place) == before
+    browser.lift_finger()
+    await_devices(*range(1, 51))
+
+
+def test_very_long_topics_hide_no_alarm() -> None:
+    """An answer has room for only some of them."""
+    broker = start()
+    devices, client = Client(broker), pager(broker, 'pager', WARM)
+    devices.publish([freezer(f'{i}-' + 60000 * 'x', 0) for i in range(20)] + [freezer('-last', 0)])
+    client.ping()
+    open_alarms(broker)
+    says('#alarms-shown', 'of 21 active alarms')
+    assert browser.run('return $("active").firstChild.offsetHeight < innerHeight')
+    browser.click('#newer-alarms')
+    says('#active', 'freezer/f-last')
+
+
 def test_a_row_tells_the_sensors_of_one_topic_apart() -> None:
     broker = start()
     pager(broker, 'pager', '?becomes&resolve&per:.id&.t>30/radio').disconnect()
@@ -157,6 +190,8 @@ def test_a_row_tells_the_sensors_of_one_topic_apart() -> None:
     Client(broker).publish([('radio', json.dumps({'id': name, 't': 40})) for name in ('<img src=x>', 77)])
     open_page(broker.address + '#alarms&of=display', LISTED, as_tree=True)
     assert texts('#active .device div') == ['.id=<img src=x>', '.id=77']
+    browser.type('#alarm-search', '.id=77')
+    says('#alarms-shown', '1 active alarm')
     browser.click('#active .code a')
     has_value('#filter', 'becomes&resolve&per:.id&.t>30')
     client.ping()

@@ -147,11 +147,17 @@ class Browser:
                 return
         raise AssertionError(f'{element} keeps moving')
 
-    def tap(self, selector):
-        """Touch an element with a finger, which cannot point first."""
+    def touch(self, selector):
+        """Put a finger on an element. It cannot point first."""
         point = self.wait(f'{CLICKABLE_POINT}(document.querySelector({json.dumps(selector)}))')
         self.command('Input.dispatchTouchEvent', type='touchStart', touchPoints=[point])
+
+    def lift_finger(self):
         self.command('Input.dispatchTouchEvent', type='touchEnd', touchPoints=[])
+
+    def tap(self, selector):
+        self.touch(selector)
+        self.lift_finger()
 
     def click(self, selector):
         self.click_on(f'document.querySelector({json.dumps(selector)})')

@@ -111,9 +111,23 @@ function showRows(id, rows) {
 const showVerdict = (id, isGood, text) =>
     show($(id), ...(text.trim() ? [make(isGood ? 'span.yes' : 'span.no', text)] : []));
 
-/** Whether the user points at a list, or is there with the keyboard: rows should not move. @param {Element} list */
+const AFTER_TOUCH_MS = 4000; /* time to aim at a row after scrolling */
+
+/** The elements under the last finger. It counts as pointing at them until some time after it has left. */
+let lastTouch = {path: /** @type {EventTarget[]} */ ([]), until: 0};
+
+/** @param {TouchEvent} event */
+function followTouch(event) {
+    const touch = (lastTouch = {path: event.composedPath(), until: Infinity});
+    /* Only the target gets the end, if a refresh has removed it from the page. */
+    for (const end of ['touchend', 'touchcancel'])
+        event.target?.addEventListener(end, () => (touch.until = performance.now() + AFTER_TOUCH_MS), {once: true});
+}
+
+/** Whether the user points at a list, touches it, or is there with the keyboard: rows should not move. @param {Element} list */
 const isInUse = (list) =>
     (list.matches(':hover') && !matchMedia('(pointer: coarse)').matches) ||
+    (lastTouch.path.includes(list) && performance.now() < lastTouch.until) ||
     list.querySelector(':focus-visible') != null;
 
 /**

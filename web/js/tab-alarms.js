@@ -6,6 +6,7 @@
 
 const ALARMS_A_PAGE = 50;
 const MAX_UNLISTED = 50; /* rows of subscriptions that lack resolve */
+const MAX_TOPIC_LENGTH = 400; /* a longer one would push the other alarms out of view */
 
 let alarmsOffset = 0;
 /** The places of the rows. They stay while the user is in the table, unless the question to the broker changes. */
@@ -37,13 +38,15 @@ async function showAlarms() {
     ]);
     const question = JSON.stringify([clientid, search, offset]);
     const keepsPlaces = isInUse($('active')) && question == alarmsLayout.question;
-    if (offset > 0 && offset >= totalCount && !keepsPlaces) return turnTo(totalCount - 1);
-    if (!keepsPlaces) alarmsLayout = {question, alarms};
-    /* Nothing above the table may change its height either. */
-    if (!keepsPlaces && !isInUse($('unlisted'))) showUnlisted(unlisted);
+    if (offset > 0 && offset >= totalCount && !keepsPlaces) return turnTo(lastPageOf(totalCount));
+    if (!keepsPlaces) {
+        alarmsLayout = {question, alarms};
+        /* These are above the table, and can change their height. */
+        if (!isInUse($('unlisted'))) showUnlisted(unlisted);
+        showAlarmsPager(offset, alarms.length, totalCount);
+    }
     $('alarms-of').hidden = clientid === undefined;
     show($('alarms-client'), clientid ?? '');
-    showAlarmsPager(offset, alarms.length, totalCount);
     show($('no-active'), whyNoAlarms(search, listable.totalCount, unlisted.totalCount));
     showAlarmRows(alarms, now, alarms.length == totalCount);
 }
@@ -54,21 +57,25 @@ async function showAlarms() {
  * @param {number} nUnlisted alarm subscriptions without it
  */
 function whyNoAlarms(search, nListable, nUnlisted) {
-    if (nListable == 0) return 'No subscription has resolve, so the broker cannot say what is in alarm.';
+    const whose = alarmsClient() === undefined ? '' : ' of this client';
+    if (nListable == 0) return `No subscription${whose} has resolve, so the broker cannot say what is in alarm.`;
     const scope = nUnlisted ? ' among the subscriptions that have resolve' : '';
     return search ? `No active alarm contains this${scope}.` : `No alarm is active${scope}.`;
 }
 
-/** Show the page that has a row. @param {number} index */
-function turnTo(index) {
-    alarmsOffset = Math.max(0, index - (index % ALARMS_A_PAGE));
+/** The offset of the last page. @param {number} total */
+const lastPageOf = (total) => ALARMS_A_PAGE * Math.floor((total - 1) / ALARMS_A_PAGE);
+
+/** @param {number} offset */
+function turnTo(offset) {
+    alarmsOffset = Math.max(0, offset);
     refreshSoon();
 }
 
 /**
  * The buttons are never disabled, because they would lose the focus.
  * @param {number} offset
- * @param {number} nShown
+ * @param {number} nShown fewer than a page if the rows are too long for one answer
  * @param {number} total
  */
 function showAlarmsPager(offset, nShown, total) {
@@ -76,12 +83,13 @@ function showAlarmsPager(offset, nShown, total) {
     const range = isPaged && nShown > 0 ? `${count(offset + 1)}–${count(offset + nShown)} of ` : '';
     show($('alarms-shown'), total ? range + counted(total, 'active alarm') : '');
     $('alarm-pages').hidden = !isPaged;
-    const targets = {oldest: 0, older: offset - ALARMS_A_PAGE, newer: offset + ALARMS_A_PAGE, newest: total - 1};
-    for (const [name, index] of Object.entries(targets)) {
+    const newer = offset + nShown;
+    const targets = {oldest: 0, older: offset - ALARMS_A_PAGE, newer, newest: Math.max(newer, lastPageOf(total))};
+    for (const [name, target] of Object.entries(targets)) {
         const button = $(name + '-alarms');
-        const isAtEnd = name.startsWith('old') ? offset == 0 : offset + ALARMS_A_PAGE >= total;
+        const isAtEnd = name.startsWith('old') ? offset == 0 : newer >= total;
         button.ariaDisabled = String(isAtEnd);
-        button.onclick = isAtEnd ? null : () => turnTo(index);
+        button.onclick = isAtEnd ? null : () => turnTo(target);
     }
 }
 
@@ -109,8 +117,9 @@ function showAlarmRows(alarms, now, areAll) {
 function alarmCells({topic, per = {}, subscription, expression, prefix, clientid, offline}) {
     const listed = {topic: subscription, expression, prefix};
     const values = Object.entries(per).map(([name, value]) => make('div', `${plainText(name)}=${value}`));
+    const device = topic.length > MAX_TOPIC_LENGTH ? topic.slice(0, MAX_TOPIC_LENGTH) + '…' : topic;
     return [
-        make('td.code.device', make('b', ...breakable(topic)), ...values),
+        make('td.code.device', make('b', ...breakable(device)), ...values),
         make('td.code', make('a', {href: addressOfListed(listed)}, ...breakableText(writtenSubscription(listed)))),
         alarmClientCell(listed, clientid, offline),
     ];
