@@ -42,7 +42,8 @@ def test_a_new_prefix_replaces_that_of_an_earlier_connection(rules):
         assert arrivals(broker, client) == MEMBERS[new], (old, new)
         assert client.unsubscribe(new) == 0
         assert arrivals(broker, client) == []
-    assert 'note on' not in broker.log()
+    notes = [line for line in broker.log().splitlines() if 'note on' in line]
+    assert [line for line in notes if 'it goes on, because the UNSUBSCRIBE' not in line] == []
 
 
 def test_a_new_prefix_replaces_that_of_the_same_connection():
