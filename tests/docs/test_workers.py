@@ -229,7 +229,7 @@ def test_a_narrower_filter_keeps_the_queue(site, language):
     site.await_only(jobs)
 
 
-def test_unsubscribing_from_the_old_filter_ends_the_new_one(site):
+def test_unsubscribing_from_the_old_filter_keeps_the_new_one(site):
     client = site.connect('w1')
     old, new = (f'$share/workers/orders?{shlex.split(command)[-1]}' for command in (STARTS[0], CHANGE))
     client.subscribe(old, 1)
@@ -237,7 +237,7 @@ def test_unsubscribing_from_the_old_filter_ends_the_new_one(site):
     client.ask(mqtt.packet(mqtt.UNSUBSCRIBE, b'\0\1' + mqtt.with_length(b'') + mqtt.text(old)), mqtt.UNSUBACK)
     site.order(1)
     client.ping()
-    assert client.inbox == []
+    assert [message.payload for message in client.inbox] == [b'{"id": 3, "amount": 500}']
 
 
 @pytest.mark.parametrize('interrupt', [Site.restart, Site.crash_after_a_save])
