@@ -235,9 +235,9 @@ def test_unsubscribing_from_the_old_filter_keeps_the_new_one(site):
     client.subscribe(old, 1)
     client.subscribe(new, 1)
     client.ask(mqtt.packet(mqtt.UNSUBSCRIBE, b'\0\1' + mqtt.with_length(b'') + mqtt.text(old)), mqtt.UNSUBACK)
-    site.order(1)
+    (job,) = site.order(1, amount=70)  # only the new filter matches it
     client.ping()
-    assert [message.payload for message in client.inbox] == [b'{"id": 3, "amount": 500}']
+    assert [message.payload for message in client.inbox] == [job.strip().encode()]
 
 
 @pytest.mark.parametrize('interrupt', [Site.restart, Site.crash_after_a_save])
