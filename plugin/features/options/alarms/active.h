@@ -28,7 +28,6 @@ struct alarm {
     int64_t since_s; /* when it was raised, as from time() */
     enum alarm_phase phase;
     bool is_outdated; /* a crash or a limit may have lost newer reports than `message` */
-    bool is_filed;    /* its key finds it. false: it is about to move or end */
     /* A packed reference: the last report of the fault, or for `silent` the last sign of life. */
     struct deferred_message *message;
     struct recovery *recovery;
@@ -80,9 +79,9 @@ size_t alarm_bytes(const struct schedule *schedule, const struct deferred_messag
 bool alarm_fits_client(const struct schedule *schedule, size_t bytes);
 bool alarm_fits(const struct schedule *schedule, size_t bytes);
 
-/* Add an alarm with the schedule, id, since_s, phase, is_outdated, message, recovery and key of `model`, even beyond the
- * limits. It replaces the key's alarm in the table, which the caller must end then. It takes a reference to the message,
- * and takes over `recovery`. NULL: out of memory, and the caller keeps `recovery`. */
+/* Add a copy of `model`, even beyond the limits. Its members from topic_hash on must be zero. If the key has an alarm
+ * already, the caller must end that one afterwards. The new alarm takes a reference to the message, and takes over
+ * `recovery`. NULL: out of memory, and the caller keeps `recovery`. */
 struct alarm *alarm_add(const struct alarm *model) __attribute__((warn_unused_result));
 
 /* Free an alarm without sending its end. NULL is allowed. */

@@ -15,8 +15,7 @@ enum { MAX_UNSAVED = 20000 };
 /* ---- the tables ---- */
 
 static struct sent_alarm *look_up(const struct map *map, const struct schedule *schedule, uint64_t hash) {
-    const struct pair pair = pending_pair(schedule, hash);
-    return schedule->sent_alarms == NULL ? NULL : map_get(map, pair.a, pair.b);
+    return schedule->sent_alarms == NULL ? NULL : schedule_map_get(map, schedule, hash);
 }
 
 struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t key) {
@@ -33,13 +32,13 @@ static void link_topic(struct sent_alarm *sent, struct map *by_topic) {
     sent->topic_hash = sample_topic(sent->schedule->options, &sent->schedule->outboxes->host, &message);
     struct sent_alarm *list = look_up(by_topic, sent->schedule, sent->topic_hash);
     DL_APPEND2(list, sent, prev_of_topic, next_of_topic);
-    pending_set_pair(by_topic, pending_pair(sent->schedule, sent->topic_hash), list);
+    schedule_map_set(by_topic, sent->schedule, sent->topic_hash, list);
 }
 
 static void unlink_topic(struct sent_alarm *sent, struct map *by_topic) {
     struct sent_alarm *list = look_up(by_topic, sent->schedule, sent->topic_hash);
     DL_DELETE2(list, sent, prev_of_topic, next_of_topic);
-    pending_set_pair(by_topic, pending_pair(sent->schedule, sent->topic_hash), list);
+    schedule_map_set(by_topic, sent->schedule, sent->topic_hash, list);
 }
 
 void sent_alarms_report(const struct sent_alarm *sent) {
@@ -83,7 +82,7 @@ static struct sent_alarm *add(struct schedule *schedule, enum sent_state state, 
     }
     *sent = (struct sent_alarm){.schedule = schedule, .ticket = *ticket, .message = message, .state = state};
     sent->ticket.key = key;
-    pending_set_pair(&all->by_key, pending_pair(schedule, key), sent);
+    schedule_map_set(&all->by_key, schedule, key, sent);
     DL_APPEND2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
     if (ticket->label == LABEL_NONE && (schedule_has_per(schedule) || ticket->is_detached)) {
         link_topic(sent, &all->by_topic);
@@ -120,7 +119,7 @@ void sent_alarms_drop(struct sent_alarm *sent) {
     if (sent->topic_hash != 0) {
         unlink_topic(sent, &all->by_topic);
     }
-    pending_set_pair(&all->by_key, pending_pair(schedule, sent->ticket.key), NULL);
+    schedule_map_set(&all->by_key, schedule, sent->ticket.key, NULL);
     DL_DELETE2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
     free(sent);
 }
@@ -134,8 +133,8 @@ void sent_alarms_detach(struct sent_alarm *sent) {
     }
     sent->ticket.is_detached = true;
     sent->ticket.key = key;
-    pending_set_pair(&all->by_key, pending_pair(schedule, key), sent);
-    pending_set_pair(&all->by_key, pending_pair(schedule, old_key), NULL);
+    schedule_map_set(&all->by_key, schedule, key, sent);
+    schedule_map_set(&all->by_key, schedule, old_key, NULL);
     if (sent->topic_hash == 0) {
         link_topic(sent, &all->by_topic);
     }
