@@ -3,9 +3,9 @@
  * active: the active alarms, with their tables and their memory. Read resolve.h first, which decides when one begins and
  * ends.
  *
- * They count against limits of their own, so that they displace no watchdog. Those are as large as
+ * Active alarms count against limits of their own, so that they displace no watchdog. The limits are as large as
  * max_waiting_bytes_per_client and max_waiting_bytes. Each alarm counts with its whole message, even if subscribers share
- * that.
+ * the message.
  */
 #ifndef PLUGIN_ACTIVE_H
 #define PLUGIN_ACTIVE_H
@@ -19,7 +19,7 @@
 enum alarm_phase {
     ALARM_RAISED,      /* the client does not know the ID, so it needs no end unless a start is on its way */
     ALARM_DELIVERED,   /* a start has left the broker */
-    ALARM_UNCONFIRMED, /* one may have. No report has shown the fault since a restart or an edit */
+    ALARM_UNCONFIRMED, /* a start may have left, but no report has shown the fault since a restart or an edit */
 };
 
 struct alarm {
@@ -47,8 +47,8 @@ enum { ALARM_ID_BYTES = 17 };
 
 void alarm_write_id(uint64_t id, char text_out[ALARM_ID_BYTES]);
 
-/* The ID of the alarm that a message raises for a key. Subscriptions with the same filter get the same, so that redundant
- * pagers agree. An equal later message has another number, and so gives another ID. */
+/* The ID of the alarm that a message raises for a key. Subscriptions with the same filter get the same ID, so that
+ * redundant pagers agree. An equal later message has another number, and so gives another ID. */
 uint64_t alarm_make_id(const struct schedule *schedule, uint64_t key, const struct deferred_message *message);
 
 /* A new reference to a packed copy of a message, which counts against no limit by itself. Calls with the same `number`
@@ -56,7 +56,7 @@ uint64_t alarm_make_id(const struct schedule *schedule, uint64_t key, const stru
 struct deferred_message *alarm_pack(struct outboxes *outboxes, const struct mosquitto_evt_acl_check *check,
                                     uint64_t number) __attribute__((warn_unused_result));
 
-/* The same for a message from schedule_describe. */
+/* Like alarm_pack, for a message from schedule_describe. */
 struct deferred_message *alarm_pack_live(struct outboxes *outboxes, const struct throttle_message *message)
     __attribute__((warn_unused_result));
 
@@ -90,7 +90,7 @@ void alarm_drop(struct alarm *alarm);
 /* Give an alarm a newer message, if there is room. The caller keeps its reference. */
 void alarm_set_message(struct alarm *alarm, struct deferred_message *message);
 
-/* Let neither its key nor its topic find the alarm any more. Then call alarm_move or alarm_drop. */
+/* Remove an alarm from the tables by key and by topic. Then call alarm_move or alarm_drop. */
 void alarm_unfile(struct alarm *alarm);
 
 /* Give an alarm to a schedule of the same client, or to its own, under a key that has no alarm there. It takes over

@@ -12,7 +12,7 @@
 #include <string.h>
 
 static const struct {
-    const char *name; /* in the state file; of an end also its alarm_reason */
+    const char *name; /* in the state file. For an end, this is also the alarm_reason */
     const char *state;
 } labels[] = {
     [LABEL_FIRING] = {"firing", "firing"},
@@ -44,8 +44,9 @@ static struct pending *queue(struct schedule *schedule, struct throttle_ticket t
     return copy;
 }
 
-/* Whether the backlog can grow. If not, the log will report a dropped alarm. The starts of the active alarms are no
- * backlog, so they get that much more room. Absent clients must not use up the room of those that read. */
+/* Whether the backlog can grow. If not, the log will report a dropped alarm. The starts of active alarms are no backlog,
+ * so the bytes of those alarms are added to each limit. The limit of all clients applies only to an offline client, or
+ * absent clients would use up the room of those that read. */
 static bool reserve_backlog(const struct schedule *schedule) {
     struct outboxes *outboxes = schedule->outboxes;
     const struct client_alarms *client = &schedule->alarm_outbox->alarms;
@@ -181,7 +182,7 @@ void labels_left(const struct pending *copy) {
         alarm->phase = ALARM_DELIVERED;
     }
     if (label_is_end(ticket->label)) {
-        /* A crash must not repeat the start alone. Where it matters, sent_alarms_keep is about to keep the end. */
+        /* Forget the kept start, or a crash would repeat it without its end. */
         sent_alarms_drop(sent_alarms_find(schedule, ticket->key));
     } else if (ticket->label == LABEL_FIRING_EDITED) {
         struct throttle_ticket end = *ticket;

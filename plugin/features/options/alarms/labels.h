@@ -33,8 +33,8 @@ void labels_end(struct alarm *alarm, enum alarm_label label, struct deferred_mes
 
 /* ---- copies ---- */
 
-/* The properties of a copy's message, with those of its label in place of any that the publisher has given those names.
- * false: out of memory. Free *list_out in any case. */
+/* The properties of a copy's message, plus alarm_state, alarm_id and alarm_reason. The publisher's own are left out
+ * if they have one of these names. false: out of memory. Free *list_out in any case. */
 bool labels_copy_properties(const struct pending *copy, mosquitto_property **list_out)
     __attribute__((warn_unused_result));
 
@@ -56,8 +56,8 @@ enum alarm_label labels_find(const char *name);
 /* Whether the alarm with this ID has ended, and that end is pending or kept. */
 bool labels_has_end(const struct schedule *schedule, uint64_t id);
 
-/* If a restart has kept a start for the client's return, make it an unsent copy now. Call this before its end becomes
- * one. */
+/* If a restart has kept the start of this ID for the client's return, make it an unsent copy now. Call this before
+ * the end is queued, so that the start comes first. */
 void labels_resend_start(const struct schedule *schedule, uint64_t id);
 
 #endif

@@ -16,7 +16,7 @@ struct saved_deferral {
     const struct pending *pending;   /* its copy; NULL: it is one of the next three, or else not due yet */
     const struct sent_alarm *sent;   /* its entry in sent_alarms.h; NULL: none */
     const struct alarm *alarm;       /* the active alarm whose message it is; NULL: none */
-    const struct rollback *rollback; /* likewise */
+    const struct rollback *rollback; /* the rollback whose message it is; NULL: none */
 };
 typedef void schedule_save_fn(void *user, const struct saved_deferral *saved);
 

@@ -13,8 +13,8 @@
 void scheduler_change_user(struct schedule *schedule);
 
 /* Let `every` and `changed` forget what they have delivered, as throttle_forget describes. A share group forgets
- * nothing, and `resolve` repeats its active alarms instead. Call this for each SUBSCRIBE that the plugin stores. `is_repeated`: the client already had this subscription
- * with the same delivery options. */
+ * nothing, and `resolve` repeats its active alarms instead. Call this for each SUBSCRIBE that the plugin stores.
+ * `is_repeated`: the client already had this subscription with the same delivery options. */
 void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription, bool is_repeated);
 
 /* Make all that `every` has deferred due now. Call this before the operator's change of a default filter ends the

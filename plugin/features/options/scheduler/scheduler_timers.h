@@ -16,7 +16,7 @@ bool scheduler_tick(struct scheduler *scheduler);
  * does not stall. Returns whether there were any. */
 bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms);
 
-/* The same for a few hundred messages of one schedule, without waiting for TICK. */
+/* Like scheduler_collect, for a few hundred messages of one schedule, without waiting for TICK. */
 void schedule_collect_due(struct schedule *schedule, uint64_t now_ms);
 
 /* In how many milliseconds the next TICK is needed: 100 at most. -1: nothing waits for a timer. */
