@@ -22,16 +22,16 @@ enum rule_objection {
     RULE_OBJECTION_SHAPE,       /* the part takes a field for missing, but the payload has another shape */
 };
 
-/* Why a part denies a message although its expression is true. `read` does not object to a payload if it is true
- * whatever that contains, as for an administrator. */
+/* Why a part denies a message although its expression is true. `read` does not object to the payload if the client may
+ * read any payload, as an administrator may. */
 enum rule_objection rule_part_objection(const struct rule *rule, struct sf_message *message, bool is_write);
 
-/* Whether `read` may object to a repeat, the history or the shape of a payload. false holds for all clients. This reads
- * the payload, if `read` has a path. */
+/* Whether `read` may object to a repeat, the history or the shape of a payload. false: it does so for no client. This
+ * reads the payload, if `read` has a path. */
 bool rule_read_may_object_to_payload(const struct rule *rule, struct sf_message *message);
 
-/* Whether `read` objects to no payload of which sf_message_is_plain_object holds. That test serves all such rules at
- * once. */
+/* Whether sf_message_is_plain_object is enough to show that `read` does not object to a payload. One call of that
+ * function then serves all such rules. */
 static inline bool rule_read_accepts_plain_objects(const struct rule *rule) {
     return !rule->inputs[false].has_list_path && rule->no_history == NULL;
 }
