@@ -93,6 +93,14 @@ def test_deletion_retires_all_alarms_of_its_topic_and_no_others():
     assert site.hear() == ['firing A', 'firing B', 'firing C', 'retired A', 'retired B']
 
 
+def test_deletion_retires_an_alarm_with_per_that_has_had_newer_reports():
+    site = Site('t/%2B?becomes&per:.id&resolve&.t>10')
+    site.say({'id': 1, 't': 11}, {'id': 2, 't': 11}, {'id': 1, 't': 12})
+    assert site.hear() == ['firing A', 'firing B']
+    site.say('', retain=True)
+    assert sorted(site.hear()) == ['retired A', 'retired B']
+
+
 def test_message_that_a_rule_hides_resolves_nothing():
     site = Site(HOT, config={'rules': [{'name': 'r', 'topic': 't/#', 'read': '.secret=false'}]})
     site.say({'t': 11, 'secret': False}, {'t': 5, 'secret': True})
