@@ -20,8 +20,8 @@ struct incident_event {
 struct incidents {
     const struct throttle *throttle;
     const struct sf_delivery *delivery;
-    const struct throttle_host
-        *host; /* its limits also apply to the active alarms. Beyond them, a start is untracked */
+    /* The host's limits also apply to the active alarms. Beyond them, a start is untracked. */
+    const struct throttle_host *host;
     void (*report)(void *user, const struct incident_event *event);
     void *user;
     struct incident *by_key;         /* uthash */

@@ -3,9 +3,9 @@
  * The evidence in a message (filter/host_evidence.h), for `resolve` and `while`. Only for this folder. Read throttle.h
  * first.
  *
- * All subscriptions with the same filter share the reading. Only an omitted member depends on the alarm, whose message
- * must be the same kind of report. So a record keeps the top-level names of its deferred message, if the filter needs
- * them.
+ * The evidence is read once, and cached for all subscriptions with the same filter. One part depends on the alarm: an
+ * omitted member counts only if the message is the same kind of report as the alarm's message. To test that, a record
+ * keeps the top-level names of its deferred message, if the filter needs them.
  */
 #ifndef THROTTLE_EVIDENCE_H
 #define THROTTLE_EVIDENCE_H
@@ -17,7 +17,7 @@
 const struct sf_evidence *evidence_of(const struct sf_delivery *delivery,
                                       const struct throttle_message *message);
 
-/* Likewise. Only with sf_delivery.may_omit. */
+/* The message's top-level names, valid until the filter reads another message. Only with sf_delivery.may_omit. */
 const struct sf_names *evidence_names_of(const struct sf_delivery *delivery,
                                          const struct throttle_message *message);
 
