@@ -4,8 +4,8 @@
 
 The loads `crowd-…` have 1,000 subscribers. The others have the worst filters that one client may have, and also run at
 ten times the size. No condition matches, so all is read. Limits are multiples of the baseline: the time for one
-comparison on a million numbers, in another broker, before and after each load. The exit status is 1 if a figure is
-beyond its limit.
+comparison on a million numbers, in another broker, before and after each load. A load that is beyond its limit is
+measured again, because single times can vary twofold. The exit status is 1 if it is beyond its limit both times.
 
 `alternating` compares clients with get: whose copies alternate with the same clients when they get theirs in a row.
 `small` counts the instructions for short messages, to compare two builds; it needs valgrind.
@@ -171,7 +171,9 @@ def main() -> None:
     results = [report_alternating(arguments)] if 'alternating' in arguments.names else []
     with ExitStack() as stack:
         baseline = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [['t?.a[*]>100']])
-        results += [report(baseline, arguments, name) for name in arguments.names if name in LOADS]
+        for name in arguments.names:
+            if name in LOADS:
+                results.append(report(baseline, arguments, name) or report(baseline, arguments, name))
     sys.exit(not all(results))
 
 
