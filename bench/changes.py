@@ -12,6 +12,7 @@ import argparse
 import os
 import re
 import signal
+import statistics
 import sys
 import time
 from contextlib import ExitStack
@@ -106,12 +107,14 @@ def edit_ms(arguments: argparse.Namespace, new: str, is_default: bool) -> float:
 
 def watchdogs(arguments: argparse.Namespace) -> None:
     for name, is_default, limit in ('topic?filter', False, 2), ('default filter', True, 3):
-        kept, discarded = (
-            min(edit_ms(arguments, new, is_default) for _ in range(1 if arguments.smoke else 3))
-            for new in (f'{WATCHDOG}&.t>0', 'becomes&.t>30')
-        )
-        print(f'{name:16} keeps in {kept:.0f} ms, discards in {discarded:.0f} ms: {kept / discarded:.2f} times')
-        if kept > limit * discarded and not arguments.smoke:
+        rounds = [
+            [edit_ms(arguments, new, is_default) for new in (f'{WATCHDOG}&.t>0', 'becomes&.t>30')]
+            for _ in range(1 if arguments.smoke else 5)
+        ]
+        kept_ms, discarded_ms = (statistics.median(times) for times in zip(*rounds))
+        ratio = statistics.median(kept / discarded for kept, discarded in rounds)
+        print(f'{name:16} keeps in {kept_ms:.0f} ms, discards in {discarded_ms:.0f} ms: {ratio:.2f} times')
+        if ratio > limit and not arguments.smoke:
             sys.exit(f'the limit is {limit} times')
 
 
