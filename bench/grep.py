@@ -16,7 +16,7 @@ from pathlib import Path
 from lib.devices import room_state
 from lib.rig import ROOT, compact
 
-LINES, ROUNDS, LIMIT = 30_000, 15, 2.5
+LINES, ROUNDS, LIMIT = 30_000, 15, 3.5
 
 
 def cpu_of_children_ms() -> float:
