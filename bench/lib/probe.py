@@ -25,6 +25,8 @@ class Cost:
 
 
 class Probed(Mosquitto):
+    patience_s = 5  # for a broker that stays busy
+
     def __init__(
         self,
         stack: ExitStack,
@@ -59,7 +61,7 @@ class Probed(Mosquitto):
         while n_idle < 3 or time.monotonic() < end:
             before = self.last_us
             self.ping()
-            n_idle = n_idle + 1 if self.last_us - before < 2000 or time.monotonic() > end + 5 else 0
+            n_idle = n_idle + 1 if self.last_us - before < 2000 or time.monotonic() > end + self.patience_s else 0
             if n_idle >= 3:
                 time.sleep(0.05)
 
@@ -85,6 +87,9 @@ class Probed(Mosquitto):
 
 class Counting(Probed, CountedMosquitto):
     """Runs in callgrind. A thousand instructions stand for a µs."""
+
+    # Callgrind is that much slower, and unfinished work would count for the next event.
+    patience_s = 50 * Probed.patience_s
 
     def cpu_us(self) -> float:
         return super().cpu_us() / 1000
