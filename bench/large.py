@@ -24,7 +24,7 @@ from pathlib import Path
 from lib.rig import Client, CountedMosquitto, Mosquitto, compact, prepare, prepare_counting, publication
 
 SIZE = 1_999_000
-CROWD, WORST, BESIDE_GET, GROWTH, ALTERNATING = 10, 45, 60, 15, 5
+CROWD, WORST, BESIDE_GET, GROWTH, ALTERNATING = 10, 45, 60, 25, 5
 Payload = Callable[[int], bytes]  # of about this size
 
 
