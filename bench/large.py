@@ -8,7 +8,7 @@ comparison on a million numbers, in another broker, before and after each load. 
 measured again, because single times can vary twofold. The exit status is 1 if it is beyond its limit both times.
 
 `alternating` compares clients with get: whose copies alternate with the same clients when they get theirs in a row.
-It is not measured again.
+It fails the first time that it is beyond its limit.
 `small` counts the instructions for short messages, to compare two builds; it needs valgrind.
 """
 

@@ -88,7 +88,7 @@ class Probed(Mosquitto):
 class Counting(Probed, CountedMosquitto):
     """Runs in callgrind. A thousand instructions stand for a µs."""
 
-    # Callgrind is that much slower, and unfinished work would count for the next event.
+    # Callgrind is about 50 times slower. With a shorter wait, unfinished work would be counted in the next event.
     patience_s = 50 * Probed.patience_s
 
     def cpu_us(self) -> float:
