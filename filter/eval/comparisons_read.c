@@ -112,7 +112,8 @@ static unsigned find_in_value(struct sf_message *message, uint32_t at) {
     }
     unsigned found = 0;
     for (uint32_t i = 0; i < array.n; i++) {
-        found |= classify(array.elements[i], sf_text_is_number(array.elements[i]));
+        const struct sf_text text = {array.texts[i], array.values[i].bytes};
+        found |= classify(text, sf_text_is_number(text));
     }
     return found;
 }
