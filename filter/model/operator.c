@@ -27,6 +27,7 @@ const struct sf_operator sf_operators[] = {
     {"*",          SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_multiply},
     {"/",          SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_divide},
     {"MOD",        SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_remainder},
+    {"EXISTS",     SF_LEVEL_OPERAND,  SF_NODE_IS_NULL},
     {"BIT",        SF_LEVEL_OPERAND,  SF_NODE_ARITHMETIC, .calculate = sf_number_bit},
     {"ANY",        SF_LEVEL_OPERAND,  SF_NODE_ANY},
 };

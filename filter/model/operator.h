@@ -37,6 +37,11 @@ static inline bool sf_operator_is_call(const struct sf_operator *op) {
     return op->level == SF_LEVEL_OPERAND;
 }
 
+/* EXISTS(x) is an IS NOT NULL for which JSON's null counts as a value. */
+static inline bool sf_node_is_exists(const struct sf_node *node) {
+    return node->type == SF_NODE_IS_NULL && node->op != NULL && sf_operator_is_call(node->op);
+}
+
 /* Programs refer to an operator by its index. */
 extern const struct sf_operator sf_operators[];
 extern const unsigned sf_n_operators;
