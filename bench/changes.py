@@ -42,7 +42,7 @@ def count_change(mosquitto: str, plugin: str, n_retained: int, n: int) -> float:
             broker.publisher.socket.sendall(message(f'fleet/{i}/pos', {'speed': 50}, position, retain=True))
         broker.publisher.sync()
         client = broker.connect('map', persistent=True)
-        for first in 0, n:  # the first changes also get notes
+        for first in 0, n:  # the first change also gets a note
             start = broker.cpu_us()
             for step in range(first, first + n):
                 client.subscribe([area(step)])
