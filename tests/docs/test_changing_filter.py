@@ -2,40 +2,27 @@
 """What docs/guide/clients.md says of a filter that changes often, with its code in the real MQTT.js."""
 
 import os
-import subprocess
 
 import manual
 import pytest
-from cases import skip_without
-from stage import Broker, Log, Process, new_port
+from mqttjs import Script
+from stage import Broker, new_port
 
-MODULES = manual.ROOT / '.deps/mqttjs/node_modules'
 SETTINGS = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_retained filter\n'
 LONGITUDES = {'west': -20, 'middle': 0, 'east': 20}
-# It runs each line of its input, and prints the topic and the QoS of each message.
-REMOTE_CONTROL = '''
+PRINTING = '''
 client.options.reconnectPeriod = 10;
 client.on('message', (topic, _, {qos}) => console.log(topic, qos));
-require('readline').createInterface(process.stdin).on('line', (line) => eval(line));
 '''
 
 
-class Map(Process):
+class Map(Script):
     def __init__(self, port: int) -> None:
-        code = manual.example('client-js-map').replace('localhost:9001', f'127.0.0.1:{port}')
-        self.log = Log()
-        node = subprocess.Popen(
-            ['node', '-e', f"const mqtt = require('mqtt');\n{code}{REMOTE_CONTROL}"],
-            env=os.environ | {'NODE_PATH': str(MODULES)},
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-        self.watch(node, node.stdout)
+        super().__init__(manual.example('client-js-map').replace('localhost:9001', f'127.0.0.1:{port}') + PRINTING)
 
     def next_message_after(self, *statements: str) -> str:
         n_earlier = len(self.log.lines)
-        print(*statements, sep=';', file=self.process.stdin, flush=True)
+        self.run(*statements)
         return self.log.await_line('', n_earlier).strip()
 
 
@@ -44,9 +31,6 @@ def pan_to(vehicle: str) -> str:
 
 
 def test_a_map_gets_the_vehicles_of_its_last_view() -> None:
-    skip_without('node')
-    if not MODULES.exists():
-        pytest.skip('scripts/setup installs MQTT.js where node and npm are')
     port = new_port()
     broker = Broker(f'{SETTINGS}listener {port} 127.0.0.1\nprotocol websockets\n', 'user', '')
     broker.start()
