@@ -121,6 +121,18 @@ def test_listfilters_names_the_alarms_that_cannot_be_listed():
     assert sorted(topics(site.control('listFilters', withoutResolve=True)['filters'])) == ['a', 'b']
 
 
+def test_a_board_can_tell_that_a_restart_has_lost_alarms():
+    site = Site(HOT)
+    site.add_client('board', 'a?becomes&resolve&.t>1', clean_start=True)
+    assert topics(site.control('listFilters', unsaved=True)['filters']) == ['a']
+    assert site.control('listFilters', unsaved=False)['totalCount'] == 2
+    assert 'error' in site.response('listFilters', unsaved='yes')
+    before = site.control('listAlarms')['runId']
+    assert site.control('listAlarms')['runId'] == before
+    site.come_back(crashes=False)
+    assert site.control('listAlarms')['runId'] != before
+
+
 def test_unsubscribe_and_clean_start_take_their_alarms_off_the_list():
     site = Site(HOT, PER)
     site.say(11)
