@@ -20,11 +20,10 @@ function escapeTopic(topic) {
 }
 
 /**
- * Escape the wildcards in a filter. Tabs and line ends become spaces, because the broker refuses them.
+ * Escape the wildcards in a filter. Control characters, such as a pasted tab, become spaces.
  * @param {string} filter
  */
-const escapeFilter = (filter) =>
-    [...filter].map((c) => (c == '+' || c == '#' ? ESCAPES[c] : c.replace(/[\t-\r]/, ' ')));
+const escapeFilter = (filter) => [...withoutControls(filter)].map((c) => (c == '+' || c == '#' ? ESCAPES[c] : c));
 
 /**
  * The same for a prefix, where a slash would end it.
