@@ -2,12 +2,14 @@
 """An operator on call asks the web console what is in alarm."""
 
 import json
+import signal
 
 import pytest
-from broker import CONTROL, Broker, Client
+from broker import ANONYMOUS, CONTROL, LISTENERS, REST, WEBSOCKETS, Broker, Client
 from connection import Connection
 from page import (
     await_counts,
+    await_in_view,
     browser,
     check_accessibility,
     has_value,
@@ -165,6 +167,7 @@ def test_rows_do_not_move_under_a_finger() -> None:
     before = browser.run(place)
     devices.publish([freezer(0, -20)])
     says('#waiting-alarms', '1 row to add, 1 row to remove')
+    says('#active .departed', 'No longer active')
     assert browser.run(place) == before
     browser.lift_finger()
     await_devices(*range(1, 51))
@@ -243,6 +246,128 @@ def test_the_tab_says_that_a_limit_has_left_alarms_out() -> None:
 def test_without_the_control_api_the_tab_says_how_to_enable_it() -> None:
     browser.open(start(plugin_options='').address + '#alarms')
     says('#problem', 'The control API is off. Write "plugin_opt_control true"')
+
+
+# ---- no false all-clear ----
+
+
+def test_the_tab_says_that_a_restart_has_lost_alarms() -> None:
+    broker = start()
+    client = pager(broker, 'pager', WARM)
+    Client(broker).publish([freezer(i, 0) for i in range(4)])
+    open_alarms(broker)
+    await_devices(0, 1, 2, 3)
+    says('#unsaved:not([hidden])', 'would lose the alarms of 1 subscription. It does not save the session of pager.')
+    browser.run('window.first = mqtt; mqtt.close()')
+    browser.wait('mqtt && mqtt != first && !$("app").matches(".is-lost") && !isRefreshing')
+    assert browser.run('return $("restarted").hidden'), 'a broken connection is no restart'
+
+    browser.click('nav [data-view=filters]')
+    client.ping()
+    broker.stop()
+    broker.start()
+    says('#n-alarms', '?')
+    client = pager(broker, 'pager', WARM)
+    browser.click('nav [data-view=alarms]')
+    says('#restarted:not([hidden])', 'Devices that have not reported since are missing')
+    says('#no-active', 'The broker knows of no alarm, but the restart may have lost some.')
+    check_accessibility()
+    save_picture('alarms-restarted')
+    browser.click('#devices-checked')
+    says('#no-active', 'No alarm is active.')
+    browser.find('#restarted[hidden]')
+
+
+def test_a_restart_is_no_loss_if_the_sessions_are_saved() -> None:
+    saving = 'persistence true\npersistence_location {folder}\n' + REST.replace('plugin_opt_state_file none\n', '')
+    broker = start(text=ANONYMOUS + WEBSOCKETS + LISTENERS + saving + CONTROL)
+    broker.subscribe('pager', WARM)
+    Client(broker).publish([freezer(1, 0)])
+    board = Connection(broker.port, 'board', '', expiry_s=0, clean_start=True)
+    board.subscribe(WARM)
+    open_alarms(broker)
+    says('#unsaved:not([hidden])', 'the alarms of 1 subscription. It does not save the session of board.')
+    board.disconnect()
+    browser.find('#unsaved[hidden]')
+    broker.stop()
+    broker.start()
+    says('#active', 'unconfirmed')
+    assert browser.run('return [$("restarted").hidden, $("n-alarms").textContent]') == [True, '1']
+
+    # The plugin takes this session for saved, and learns better at the next start.
+    board = Connection(broker.port, 'board', '', expiry_s=0)
+    board.subscribe(WARM)
+    Client(broker).publish([freezer(2, 0)])
+    says('#n-alarms', '3')
+    broker.stop()
+    broker.start()
+    says('#alarms-missing:not([hidden])', 'This list may lack alarms')
+
+
+def test_a_frozen_broker_gives_no_all_clear() -> None:
+    broker = start()
+    broker.subscribe('pager', WARM)
+    open_alarms(broker)
+    broker.process.send_signal(signal.SIGSTOP)
+    try:
+        says('#connection', 'No answer from')
+        assert browser.text('#no-active') == ''
+    finally:
+        broker.process.send_signal(signal.SIGCONT)
+    says('#connection', 'Connected to')
+    says('#no-active', 'No alarm is active.')
+
+
+def test_a_share_group_is_not_told_to_add_resolve() -> None:
+    broker = start()
+    broker.subscribe('worker', '$share/g/freezer/%2B?becomes&.t>-10')
+    open_alarms(broker)
+    says('#unlisted', 'A share group cannot have resolve')
+    assert 'How to add it' not in browser.text('#unlisted-card')
+
+
+def test_a_phone_shows_a_clients_alarms_from_the_top() -> None:
+    broker = start()
+    broker.subscribe('pager', WARM)
+    Client(broker).publish([freezer(i, 0) for i in range(30)])
+    browser.look(390, 844, has_touch=True)
+    open_alarms(broker)
+    browser.tap('#active [data-name=client] a')
+    browser.wait('!$("client-alarms").hidden && scrollY > 0')
+    browser.tap('#client-alarms')
+    says('#alarms-of:not([hidden])', 'Only pager')
+    await_in_view('#active tr')
+    assert browser.run('return scrollY') == 0
+
+
+GREEN = """const green = getComputedStyle($('passed')).color;
+    return all(arguments[0]).filter((part) => part.getClientRects().length)
+        .filter((part) => getComputedStyle(part)[part instanceof SVGElement ? 'fill' : 'color'] == green).length"""
+
+
+@pytest.mark.parametrize('width', [1280, 390])
+def test_only_a_recovery_is_green(width: int) -> None:
+    broker = start()
+    browser.look(width, 800)
+    open_page(broker.address + '#topic=freezer/%2B&filter=becomes%26resolve%26.t>-10', as_tree=True)
+    await_counts()
+    devices, marks = Client(broker), '#messages span, #verdict span, #plot *'
+    devices.publish([freezer(1, degrees) for degrees in (-5, None, -4)])
+    says('#verdict', '▲ starts an alarm, in place of the open one')
+    says('#delivered', '2 would start an alarm, and 0 would end one')
+    says('#messages', '▲')
+    assert browser.run('return all("#plot [data-alarm]").map(({dataset}) => dataset.alarm)') == ['firing', 'firing']
+    assert browser.run(GREEN, marks) == 0
+    assert browser.run('return document.documentElement.scrollWidth <= innerWidth && $("topic-menu").offsetHeight < 30')
+    save_picture(f'preview-replaced-{width}')
+
+    devices.publish([('freezer/f1', '')], retain=True)
+    browser.click('#as-list')
+    says('#messages', '▽ ends the alarm as retired')
+    assert browser.run(GREEN, marks) == 0
+    devices.publish([freezer(1, -5), freezer(1, -20)])
+    says('#messages', '▼ ends the alarm')
+    assert browser.run(GREEN, '#messages .sign') == 1
 
 
 # ---- building such an alarm ----

@@ -300,13 +300,16 @@ function messageRow(message, name, depth) {
     const button = make(
         passes(fate) ? 'button' : 'button.dropped',
         {type: 'button', 'aria-selected': message == chosen},
-        make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
+        make(
+            passes(fate) ? 'span.sign.' + colourOfFate(fate) : 'span.sign',
+            make('span', {'aria-hidden': true}, sign),
+            make('span.only-heard', text),
+        ),
         make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
         nameIn(name, indented),
         make('span.code.content', ...content),
     );
     if (fate?.unknown) button.classList.add('unknown');
-    if (startsAlarm(fate)) button.classList.add('starts');
     if (isTree && fate?.ofTopic && input('filter').value.trim()) button.append(...talliesOf(fate.ofTopic));
     return rowOf(
         depth,
@@ -334,7 +337,7 @@ function contentOf(message, fate) {
  */
 function talliesOf({all, arrived, unknown, active}) {
     const tally = make(
-        arrived ? 'span.tally.yes' : 'span.tally.soft',
+        arrived && !optionIn(input('filter').value, RESOLVE) ? 'span.tally.yes' : 'span.tally.soft',
         `${count(arrived)} of ${count(all)}`,
         make('span.only-heard', ' passed'),
     );

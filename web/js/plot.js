@@ -66,7 +66,7 @@ function resultsOf(points, field) {
 /** The starts and ends of alarms, at the times of their arrival. @param {Point[]} points */
 const eventsOf = (points) =>
     points.flatMap((point) =>
-        (replay?.fates.get(point.message)?.alarms ?? []).map((event) => ({
+        turnsOf(replay?.fates.get(point.message)).map((event) => ({
             ...point,
             time: 1000 * event.arrives,
             event,
@@ -205,8 +205,9 @@ function drawPlot(points, results, thresholds) {
             mark(point, 'passes', make('svg:path.result', {d: `M${place(point)}m0,-6l6,6l-6,6l-6,-6z`})),
         ),
         ...events.map(({event, ...point}) => {
-            const d = `M${place(point)}${event.state == 'firing' ? 'm0,-9l8,14h-16z' : 'm0,9l8,-14h-16z'}`;
-            return mark(point, eventInWords(event), make('svg:path', {d, 'data-alarm': event.state}));
+            const d = `M${place(point)}${isStart(event) ? 'm0,-9l8,14h-16z' : 'm0,9l8,-14h-16z'}`;
+            const {name, text} = meaningOf(event);
+            return mark(point, text, make('svg:path', {d, 'data-alarm': name}));
         }),
         /* The labels come last, so that no dot covers a digit. */
         ...thresholds.map(({relation, value}) =>

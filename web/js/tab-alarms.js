@@ -18,6 +18,8 @@ const alarmsAddress = (client) => '#alarms' + (client ? '&' + new URLSearchParam
 /** The client whose alarms the address asks for. */
 const alarmsClient = () => new URLSearchParams(location.hash.slice(1)).get('of') ?? undefined;
 
+let listedClient = alarmsClient(); /* to whom `alarmsOffset` belongs */
+
 /** Subscriptions with equal filters give an alarm the same ID. @param {ActiveAlarm} alarm */
 const alarmKey = ({clientid, subscription, prefix, id}) => JSON.stringify([clientid, subscription, prefix, id]);
 
@@ -29,26 +31,34 @@ function durationOf(seconds) {
     return minutes > 0 ? `${minutes} min` : `${Math.max(0, seconds)} s`;
 }
 
-async function showAlarms() {
+/** @param {Promise<void>} knowsRestarts no all-clear may be shown before it has resolved */
+async function showAlarms(knowsRestarts) {
     const [clientid, search, offset] = [alarmsClient(), input('alarm-search').value.trim(), alarmsOffset];
-    const [{alarms, totalCount, now}, unlisted, listable] = await Promise.all([
+    const [{alarms, totalCount, now, runId}, unlisted, listable] = await Promise.all([
         ask('listAlarms', {clientid, search, offset, count: ALARMS_A_PAGE}),
         ask('listFilters', {clientid, withoutResolve: true, sort: 'clientid', count: MAX_UNLISTED}),
         ask('listFilters', {clientid, search: '&resolve', count: 0}),
+        knowsRestarts,
     ]);
-    const question = JSON.stringify([clientid, search, offset]);
+    const question = JSON.stringify([
+        clientid,
+        search,
+        offset,
+        runId,
+    ]); /* an alarm that a restart has lost has not ended */
     const keepsPlaces = isInUse($('active')) && question == alarmsLayout.question;
     if (offset > 0 && offset >= totalCount && !keepsPlaces) return turnTo(lastPageOf(totalCount));
     if (!keepsPlaces) {
         alarmsLayout = {question, alarms};
         /* These are above the table, and can change their height. */
         if (!isInUse($('unlisted'))) showUnlisted(unlisted);
+        showRestarts();
         showAlarmsPager(offset, alarms.length, totalCount);
     }
     $('alarms-of').hidden = clientid === undefined;
     show($('alarms-client'), clientid ?? '');
     show($('no-active'), whyNoAlarms(search, listable.totalCount, unlisted.totalCount));
-    showAlarmRows(alarms, now, alarms.length == totalCount);
+    showAlarmRows(alarms, now, offset == 0);
 }
 
 /**
@@ -60,7 +70,10 @@ function whyNoAlarms(search, nListable, nUnlisted) {
     const whose = alarmsClient() === undefined ? '' : ' of this client';
     if (nListable == 0) return `No subscription${whose} has resolve, so the broker cannot say what is in alarm.`;
     const scope = nUnlisted ? ' among the subscriptions that have resolve' : '';
-    return search ? `No active alarm contains this${scope}.` : `No alarm is active${scope}.`;
+    if (search) return `No active alarm contains this${scope}.`;
+    return restarts.lostAt
+        ? `The broker knows of no alarm${scope}, but the restart may have lost some.`
+        : `No alarm is active${scope}.`;
 }
 
 /** The offset of the last page. @param {number} total */
@@ -97,14 +110,17 @@ function showAlarmsPager(offset, nShown, total) {
  * Show the present alarms in the places of `alarmsLayout`.
  * @param {ActiveAlarm[]} alarms
  * @param {number} now by the broker's clock
- * @param {boolean} areAll false: other pages have more
+ * @param {boolean} isFirstPage
  */
-function showAlarmRows(alarms, now, areAll) {
+function showAlarmRows(alarms, now, isFirstPage) {
     const present = new Map(alarms.map((alarm) => [alarmKey(alarm), alarm]));
+    /* New alarms come last. So an active one can leave only by the top of a later page, together with all before it. */
+    let mayHaveMoved = !isFirstPage;
     const rows = alarmsLayout.alarms.map((placed) => {
         const alarm = present.get(alarmKey(placed));
+        mayHaveMoved &&= !alarm;
         if (alarm) return make('tr', ...alarmCells(alarm), sinceCell(alarm, now));
-        const why = areAll ? 'No longer active' : 'No longer on this page';
+        const why = mayHaveMoved ? 'Ended, or on an older page' : 'No longer active';
         return make('tr.departed', ...alarmCells(placed), make('td.since.no', why, make('p', '\u00a0')));
     });
     showRows('active', rows);
@@ -150,10 +166,20 @@ function showUnlisted({filters, totalCount}) {
     $('unlisted-card').hidden = totalCount == 0;
     show($('n-unlisted'), counted(totalCount, 'subscription'));
     show($('unlisted-shown'), filters.length < totalCount ? `These are the first ${filters.length}.` : '');
+    $('add-resolve').hidden = filters.every(({topic}) => isShared(topic));
     const rows = filters.map((filter) =>
         make(
             'tr',
-            make('td.code', make('a', {href: addressOfListed(filter)}, ...breakableText(writtenSubscription(filter)))),
+            make(
+                'td.code',
+                make('a', {href: addressOfListed(filter)}, ...breakableText(writtenSubscription(filter))),
+                make(
+                    'p.soft',
+                    isShared(filter.topic)
+                        ? 'A share group cannot have resolve. Subscribe without $share/ and its name.'
+                        : '',
+                ),
+            ),
             alarmClientCell(filter, filter.clientid, filter.offline),
         ),
     );
@@ -162,7 +188,7 @@ function showUnlisted({filters, totalCount}) {
 
 /** The badge, and the alarms that the broker itself has lost track of. @param {Answers['getStats']} stats */
 function showAlarmCounts({alarms: {active, untracked, forgotten, lostAtStart}}) {
-    show($('n-alarms'), active ? count(active) : '');
+    show($('n-alarms'), (active ? count(active) : '') + (restarts.lostAt ? '?' : ''));
     if (isInUse($('active'))) return;
     showSentences('alarms-missing', [
         untracked + forgotten > 0 &&
@@ -173,7 +199,12 @@ function showAlarmCounts({alarms: {active, untracked, forgotten, lostAtStart}}) 
 }
 
 $('alarm-search').oninput = () => turnTo(0);
+/* The page stays the same while the user looks at another tab, so that Back returns to it. */
 addEventListener('hashchange', () => {
-    alarmsOffset = 0;
-    if (alarmsClient() !== undefined) input('alarm-search').value = ''; /* it would hide some of that client's alarms */
+    if (viewNow() != 'alarms') return;
+    if (alarmsClient() !== listedClient) alarmsOffset = 0;
+    listedClient = alarmsClient();
+    if (listedClient !== undefined) input('alarm-search').value = ''; /* it would hide some of that client's alarms */
 });
+/* In a narrow window these links are far down, and a new fragment does not scroll. */
+for (const link of all('#client-alarms, #only-preview a')) link.onclick = () => scrollTo(0, 0);
