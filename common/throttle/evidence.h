@@ -27,6 +27,11 @@ void evidence_find_unrefuted(const struct throttle *throttle,
                              const struct throttle_message *message, const struct sf_names *alarm,
                              uint64_t *values_out);
 
+/* Clear the bit of each comparison whose member the message omits, if it has all other names of the alarm's message.
+ * Beside new names that is no evidence, but the device may be healthy, and have new firmware. `alarm` may be NULL. */
+void evidence_clear_omitted(const struct throttle *throttle, const struct throttle_message *message,
+                            const struct sf_names *alarm, uint64_t *values);
+
 /* Whether the message by itself proves that the condition is false. */
 bool evidence_refutes(const struct throttle *throttle, const struct throttle_message *message,
                       const struct sf_names *alarm);

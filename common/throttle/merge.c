@@ -26,6 +26,7 @@ static bool merge_record(struct throttle *throttle, const struct throttle *from,
                          struct record *original, void *(*share)(void *deferred)) {
     throttle->has_losable |= from->has_losable;
     throttle->has_numbers |= from->has_numbers;
+    throttle->has_lists |= from->has_lists;
     deletions_forget(throttle, original->key);
     struct record *own = records_find(&throttle->records, original->key);
     if (own != NULL && last_event_ms(own) >= last_event_ms(original)) {

@@ -4,6 +4,7 @@
 #include "common/throttle/alarm_memory.h"
 #include "common/throttle/carrier.h"
 #include "common/throttle/evidence.h"
+#include "common/throttle/lists.h"
 #include "common/throttle/pace.h"
 #include "common/throttle/results.h"
 #include "common/throttle/silent.h"
@@ -108,6 +109,7 @@ enum throttle_outcome throttle_restore(struct throttle *throttle, struct throttl
         return outcome;
     }
     record->deferral->was_restored = true;
+    lists_keep(throttle, record, message, &sample);
     evidence_keep_names(throttle, record, message);
     alarm_memory_restore_timed(throttle, record, message, saved, now_ms);
     return THROTTLE_OK;

@@ -166,8 +166,8 @@ static bool lacks_one_side(const struct sf_comparison *comparison, unsigned foun
 
 /* The result of a comparison that lacks a reading, and has `found` in its fields. */
 static enum result read_gap(const struct sf_delivery *delivery,
-                            const struct sf_comparison *comparison, unsigned found,
-                            bool is_partial) {
+                            const struct sf_comparison *comparison, struct sf_message *message,
+                            unsigned found, bool is_partial) {
     const unsigned gaps = found & FOUND_GAP;
     if (gaps == SF_GAP_NULL && comparison->has_only_strings) {
         return RESULT_NULL;
@@ -180,6 +180,10 @@ static enum result read_gap(const struct sf_delivery *delivery,
     }
     if (is_partial || (gaps & FOUND_NO_ELEMENT) == 0) {
         return RESULT_NONE;
+    }
+    if (gaps == SF_GAP_ELEMENT && comparison->takes_omitted_as_empty &&
+        sf_message_structure(message) == SF_CONTENT_TEXT) {
+        return RESULT_FALSE;
     }
     return gaps == SF_GAP_EMPTY ? RESULT_FALSE : RESULT_GONE;
 }
@@ -199,7 +203,8 @@ static enum result read_any(const struct sf_delivery *delivery,
     if (any.max_elements < sf_elements_read(message, sf_any_slot(code, 0))->n_elements) {
         return RESULT_NONE;
     }
-    return read_gap(delivery, comparison, find_in_fields(comparison, message, 0), is_partial);
+    return read_gap(delivery, comparison, message, find_in_fields(comparison, message, 0),
+                    is_partial);
 }
 
 __attribute__((always_inline)) static inline enum result
@@ -216,7 +221,7 @@ read_one(const struct sf_delivery *delivery, const struct sf_comparison *compari
         const unsigned found = find_in_fields(comparison, message, comparison->outweighs);
         const bool is_kept =
             (found & comparison->kept_for) != 0 || lacks_one_side(comparison, found);
-        return is_kept ? read_gap(delivery, comparison, found, is_partial) : RESULT_FALSE;
+        return is_kept ? read_gap(delivery, comparison, message, found, is_partial) : RESULT_FALSE;
     }
     if ((truth == SF_TRUE) != comparison->is_negated) {
         return RESULT_TRUE;
@@ -229,7 +234,8 @@ read_one(const struct sf_delivery *delivery, const struct sf_comparison *compari
         find_in_fields(comparison, message, FOUND_NUMBER | FOUND_TRUTH | FOUND_TEXT);
     const bool lacks_reading =
         (found & comparison->kept_for & FOUND_NO_READING) != 0 || lacks_one_side(comparison, found);
-    return lacks_reading ? read_gap(delivery, comparison, found, is_partial) : RESULT_FALSE;
+    return lacks_reading ? read_gap(delivery, comparison, message, found, is_partial)
+                         : RESULT_FALSE;
 }
 
 enum result sf_comparison_read(const struct sf_delivery *delivery,

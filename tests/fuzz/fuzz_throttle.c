@@ -178,6 +178,9 @@ static void take_message(const char *text, size_t bytes) {
     sf_message_set_topic(run.message, text, topic_bytes);
     (void)sf_message_set_payload(run.message, message.payload, message.payload_bytes);
     enum sf_truth truth = sf_eval(run.filter, run.message);
+    if (!throttle_selects(run.throttle, &message, &truth)) {
+        return;
+    }
     size_t n_before = run.n_copies;
     enum throttle_answer answer =
         throttle_take(run.throttle, &message, truth, run.now_ms, &run.ticket).answer;

@@ -154,7 +154,10 @@ struct throttle_message *world_message(const char *topic, const char *payload) {
 enum throttle_answer world_send(struct world *w, const char *topic, const char *payload) {
     struct throttle_message *message = world_message(topic, payload);
     const struct throttle_counts before = w->budget.counts;
-    const enum sf_truth truth = sf_eval(w->filter, w->message);
+    enum sf_truth truth = sf_eval(w->filter, w->message);
+    if (!throttle_selects(w->throttle, message, &truth)) {
+        return THROTTLE_DROP;
+    }
     const struct throttle_result result =
         throttle_take(w->throttle, message, truth, w->now_ms, &w->ticket);
     w->effects = result.effects;

@@ -2,7 +2,7 @@
  *
  * wills: tells at READ whether a message is a will that this broker sends. Read scheduler.h first.
  *
- * A will was written before its device died, so it shows no recovery, whatever its payload. No event names it. But any
+ * A will was written before its device died, so it is no recovery or sign of life. No event names it. But any
  * other message with a WRITE has a MESSAGE_IN before its first READ (docs/internals/broker.md, F80). So a message is a
  * will if it equals that of the last WRITE, and no event has come since. The broker copies the will in between, so we
  * compare a hash.
@@ -14,7 +14,7 @@
 #include "plugin/features/rules/content.h"
 
 struct wills {
-    bool are_watched; /* some filter has had `resolve` or `while`. No other broker pays for the hash */
+    bool are_watched; /* some filter has had `resolve` or `silent`. No other broker pays for the hash */
     uint64_t written; /* the hash of the last WRITE; 0: an event has come since */
 };
 

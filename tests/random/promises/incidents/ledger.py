@@ -85,7 +85,8 @@ class Ledger:
         if report.says is Says.READING:
             self.end(now, key, 'recovered', number)
         if not self.alarm.fields or self.alarm.true_branches(report):
-            self.timers[key] = Timer(self.alarm.time_s, {number}, report)
+            left_s = self.timers[key].left_s if report.is_will and key in self.timers else self.alarm.time_s
+            self.timers[key] = Timer(left_s, {number}, report)
             self.signs_of_life.setdefault(key, set()).add(number)
         elif report.says is Says.READING:
             self.timers.pop(key, None)
