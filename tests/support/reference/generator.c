@@ -28,6 +28,10 @@ const char *const gen_texts[GEN_N_TEXTS] = {
     "bcdefghijklmnop", "\xE0\xB8\x94\xE0\xB8\xB5", "\xE0\xB8\x94\xE0\xB8\xB6",
 };
 
+const char *const gen_cased[GEN_N_CASED] = {
+    "Öl", "öl", "ÖL", "öL", "abcdefgЯ", "ABCDEFGя", "Σ", "ς", "\u212A", "k",
+};
+
 const char *const gen_numbers[GEN_N_NUMBERS] = {
     "0", "1", "2", "3", "5", "5.0", "05", "5.", ".5", "0.5", "1e3", "1000", "1E+3", "1e-3",
     "26.5", "100", "25", "7", "9007199254740992", "9007199254740993", "9007199254740992.0",
@@ -318,7 +322,9 @@ static struct ref_text random_value(uint64_t *state) {
                                          "[a]",
                                          "[5",
                                          "[5] x"};
-    switch (test_random(state) % 10) {
+    switch (test_random(state) % 11) {
+    case 10:
+        return text_of(gen_cased[test_random(state) % GEN_N_CASED]);
     case 9:
         return text_of(arrays[test_random(state) % COUNT(arrays)]);
     case 8:

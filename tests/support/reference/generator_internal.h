@@ -8,11 +8,14 @@
 
 #define GEN_N_NAMES   25
 #define GEN_N_TEXTS   56
+#define GEN_N_CASED   10
 #define GEN_N_NUMBERS 35
 #define GEN_N_TIMES   21
 
 extern const char *const gen_names[GEN_N_NAMES]; /* the first ones are used most */
 extern const char *const gen_texts[GEN_N_TEXTS];
+extern const char
+    *const gen_cased[GEN_N_CASED]; /* they differ in the case of letters beyond ASCII */
 extern const char *const gen_times[GEN_N_TIMES]; /* the first nine are literals, in order */
 extern const char
     *const gen_numbers[GEN_N_NUMBERS]; /* also literals; the first five are in order */
