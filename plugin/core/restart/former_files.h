@@ -27,7 +27,7 @@
 bool former_files_check(struct restore *restore, char error[STATE_FILE_ERROR_BYTES])
     __attribute__((warn_unused_result));
 
-/* Call state_file_start. Before that, keep the state file if this start has dropped all its filters, and log that. */
+/* Call state_file_start. Before that, keep the state file if this run has none of its sessions, and log that. */
 void former_files_start_anew(const struct restore *restore, struct state_source *source);
 
 #endif

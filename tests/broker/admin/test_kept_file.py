@@ -157,3 +157,19 @@ def test_a_reload_can_switch_persistence_on_beside_an_old_database():
     site.restart_with(LOCATION)
     site.reload_with(LOCATION + SAVES)
     assert site.after_a_restart() == 'filtered'
+
+
+def test_a_reload_that_opens_the_state_file_keeps_an_older_one():
+    site = with_filter(SAVES)
+    site.restart_with('')
+    older, database = ((site.folder / name).read_bytes() for name in (STATE, DATABASES[SAVES]))
+    site.add_client('newer', 't?.a<5').leave()
+    site.reload_with(SAVES)
+    assert (site.folder / KEPT).read_bytes() == older
+    site.restart()
+    assert site.got(site.add_client('newer')) == [b'{"a":1}']
+    site.stop()
+    site.write(DATABASES[SAVES], database)
+    follow(refusal(site))
+    site.start()
+    assert is_filtered(site)
