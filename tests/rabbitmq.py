@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""RabbitMQ 4 in the middle, as in examples/cluster/README.md: restarts and outages lose and invent no message.
+"""RabbitMQ 4 in the middle, as in docs/how-to/star.md: restarts and outages lose and invent no message.
 
 RABBITMQ names the folder of its programs, if it is not where Debian's package has them. Their Erlang must be in the PATH.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The bridge to RabbitMQ of examples/cluster/README.md. Mosquittos stand in for the nodes, because they also disconnect a
+"""The bridge to RabbitMQ of docs/how-to/star.md. Mosquittos stand in for the nodes, because they also disconnect a
 client that uses an unknown Topic Alias."""
 
 import re

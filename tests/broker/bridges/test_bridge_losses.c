@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * What arrives at an edge, and at the hub, after either of them or the line between them was away. Also in the star of
- * examples/cluster/README.md.
+ * docs/how-to/star.md.
  */
 #include "tests/broker/harness/edge.h"
 #include "tests/broker/harness/relay.h"
@@ -187,7 +187,7 @@ static void test_qos_0_waits_for_a_bridge(void) {
 
 /* ---- the star ---------------------------------------------------------------------------------------------------- */
 
-/* An edge with the lines of examples/cluster/README.md, and then `more`. Edge a finds the hub at the hub's second port. */
+/* An edge with the lines of docs/how-to/star.md, and then `more`. Edge a finds the hub at the hub's second port. */
 static struct broker *start_star_edge(struct broker *hub, char name, const char *more) {
     char address[64], id[32], out[32], in[32];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\nrestart_timeout 1\n",
