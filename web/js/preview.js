@@ -78,7 +78,7 @@ const isWithString = ({value, condition}, dialect) =>
     dialect ? condition.includes(inSql(value)) : isNaN(numberIn({value})) && !/^(true|false)$/i.test(value);
 
 /**
- * Where null does not do what the hint of an item suggests (docs/reference/options.md, "When an alarm ends").
+ * Where null does not do what the hint of an item suggests (docs/reference/how-an-alarm-works.md).
  * @param {Field} field as the filter compares it
  * @param {string} filter
  * @returns {(string | false | undefined)[]}

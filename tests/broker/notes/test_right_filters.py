@@ -73,6 +73,8 @@ def fields_of(expression):
     said = tool('explain', '--', expression).stdout
     if clauses := '&'.join(key + '=1' for key in keys if key != '.'):
         said += tool('explain', '--', clauses).stdout
+    for selector in re.findall(r'\bwhere:([^&]+)', expression):
+        said += tool('explain', '--', selector).stdout
     return (
         [name for line in re.findall(f'^{label} +(.*)', said, re.M) for name in line.split(', ')]
         for label in ('payload', 'reads')
@@ -100,12 +102,14 @@ def put(document, path, value):
 def mixed_messages(expression):
     """Messages with all fields of the filter, among others, and among some in which these fields are null."""
     paths, properties = fields_of(expression)
+    selected = dict(re.findall(r'\bwhere:(\.\w+)=([^&]+)', expression))
 
     def message(value):
         document = None
         for path in paths:
             is_truth = value and re.search(re.escape(path) + ' ?= ?(true|false)', expression, re.I)
-            document = put(document, path.removeprefix('$payload'), value > NUMBER if is_truth else value)
+            content = value and selected.get(path, value > NUMBER if is_truth else value)
+            document = put(document, path.removeprefix('$payload'), content)
         return document or value, dict.fromkeys(properties, str(value or NUMBER))
 
     return (OTHER_KINDS + [message(None), message(NUMBER), message(NUMBER + 1)]) * 25
