@@ -47,6 +47,7 @@ struct get_choice {
     struct wishes by_message;
     bool has_by_message;
     bool had_retain_flag; /* the copy of by_message */
+    bool was_end;         /* likewise */
 
     /* The copies of several clients can alternate, and then each one replaces the answers above. So each filter's
      * result for the message is kept too. */
@@ -78,5 +79,8 @@ static inline void get_choice_renew_budget(struct get_choice *choice) {
 /* Whether the subscription is a watchdog, and a message with these properties is an ordinary report. A watchdog sends
  * only its alarms. */
 bool is_report_for_watchdog(const struct subscription *subscription, const mosquitto_property *properties);
+
+/* Whether a copy with these properties is an end of `resolve`. */
+bool is_end_of_alarm(const mosquitto_property *properties);
 
 #endif

@@ -25,6 +25,12 @@ def test_test_filter():
     assert (end['match'], end['arrives'], end['payload']) == (False, 240, '{"b":false,"a":false}')
 
 
+def test_a_start_and_an_end_without_the_field_of_get_are_null():
+    command = {'expression': 'becomes&resolve&get:.v&.t>1', 'messages': timed('{"t":2}', '{"t":2,"v":7}', '{"t":0}')}
+    results = PluginBroker(CONTROL).control('testFilter', **command)['results']
+    assert [result['payload'] for result in results] == ['null', '7', 'null']
+
+
 def test_a_sign_of_life_is_an_end_and_the_next_start():
     broker = PluginBroker(CONTROL)
     command = {'expression': 'silent:10s&resolve', 'messages': timed('1', '2')}

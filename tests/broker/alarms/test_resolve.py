@@ -79,10 +79,10 @@ def test_reminder_keeps_the_id():
     assert site.hear() == ['firing A', 'firing A', 'recovered A']
 
 
-def test_get_cuts_the_end_too_if_that_has_the_value():
+def test_get_cuts_the_end_too():
     site = Site('t/1?becomes&resolve&get:.v&.t>10')
     site.say({'t': 11, 'v': 1}, {'t': 5, 'v': 2}, {'t': 11, 'v': 3}, 5)
-    assert [m.payload for m in site.messages()] == [b'1', b'2', b'3', b'{"t": 5}']
+    assert [m.payload for m in site.messages()] == [b'1', b'2', b'3', b'null']
 
 
 def test_deletion_retires_all_alarms_of_its_topic_and_no_others():

@@ -58,6 +58,10 @@ void forget_copies(struct connection *connection) {
 
 /* ---- what must arrive ---- */
 
+static bool has_becomes(const struct filter *filter) {
+    return filter != NULL && filter->is_alarm && !filter->is_watchdog;
+}
+
 static bool rules_allow(const struct twin_client *client, const struct sent_message *message) {
     const bool is_for_user =
         client->username != NULL && strcmp(client->username, message->for_user) == 0;
@@ -86,7 +90,7 @@ static enum verdict verdict_on(const struct twin_client *client, const struct re
     const bool is_open =
         (is_deletion && filter->has_options) ||
         ((filter->reads_payload || client->gets_value) && message->payload == MAYBE_READABLE) ||
-        (client->gets_value && message->payload == WITHOUT_FIELDS) ||
+        (client->gets_value && message->payload == WITHOUT_FIELDS && !has_becomes(filter)) ||
         /* A watchdog adds a User Property, which can exceed the limit. */
         (filter->is_watchdog && message->n_properties == MAX_PROPERTIES);
     return is_open ? MAY_ARRIVE : MUST_ARRIVE;
@@ -123,8 +127,15 @@ static bool has_right_payload(const struct twin_client *client, const struct rec
     /* A watchdog adds a User Property. */
     const bool is_beyond_limit =
         filter != NULL && filter->is_watchdog && message->n_properties == MAX_PROPERTIES;
+    const bool is_null = has_becomes(filter) && copy->payload.n == strlen("null") &&
+                         memcmp(copy->payload.bytes, "null", copy->payload.n) == 0;
     if (client->gets_value && (message->payload == MAYBE_READABLE || is_beyond_limit)) {
-        return is_value || is_whole;
+        return is_value || is_whole || is_null;
+    }
+    if (client->gets_value && has_becomes(filter) && plain->payload.n > 0 &&
+        message->payload != READABLE) {
+        /* Only Sparkplug has no fields if it is too long. JSON is then unreadable. */
+        return is_null || (message->payload == TOO_LONG && is_whole);
     }
     return client->gets_value && message->payload == READABLE ? is_value : is_whole;
 }

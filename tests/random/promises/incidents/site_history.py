@@ -40,7 +40,13 @@ class Report:
     def payload(self) -> bytes:
         words = {Says.UNAVAILABLE: b'unavailable', Says.WILL: b'offline', Says.RETIREMENT: b''}
         t, u = {Says.NULL: (None, None), Says.HEALTHY_WILL: (0, 0)}.get(self.says, (self.t, self.u))
-        return words.get(self.says, json.dumps({'id': self.sensor, 't': t, 'u': u, 'stamp': self.stamp}).encode())
+        fields = {'id': self.sensor, 't': t, 'u': u, 'stamp': self.stamp} | ({'note': self.note} if self.note else {})
+        return words.get(self.says, json.dumps(fields).encode())
+
+    @property
+    def note(self) -> int:
+        """A field that only some reports have."""
+        return self.u if self.says is Says.READING else 0
 
     def __str__(self) -> str:
         return f'{self.topic} {self.payload.decode()} QoS {self.qos}' + ' will' * self.is_will
@@ -57,6 +63,7 @@ class Alarm:
     band: int = 0
     has_per: bool = False
     is_prefix: bool = False
+    gets_note: bool = False
     oddities: tuple[Says, ...] = ()  # what its devices send besides readings
 
     @property
@@ -71,9 +78,15 @@ class Alarm:
             getattr(report, name) <= self.limit - self.band for name in self.fields
         )
 
+    def payload_of(self, report: Report) -> bytes:
+        """In a start or an end."""
+        if self.gets_note and report.says is not Says.RETIREMENT:
+            return json.dumps(report.note or None).encode()
+        return report.payload
+
     def __str__(self) -> str:
         parts = [('silent' if self.is_watchdog else 'becomes') + f':{self.time_s}s' * bool(self.time_s), 'resolve']
-        parts += [f'by:{self.band}'] * bool(self.band) + ['per:.id'] * self.has_per
+        parts += [f'by:{self.band}'] * bool(self.band) + ['per:.id'] * self.has_per + ['get:.note'] * self.gets_note
         if self.fields:
             parts += ['while'] * self.is_watchdog
             parts += ['sql:' + ' OR '.join(f'.{name} > {self.limit}' for name in self.fields)]
@@ -87,11 +100,11 @@ NO_READINGS = (Says.NULL, Says.UNAVAILABLE, Says.WILL)
 HOT = Alarm('hot', oddities=(*NO_READINGS, Says.HEALTHY_WILL))
 ALARMS = [
     HOT,
-    Alarm('band', limit=20, band=5, oddities=(Says.UNAVAILABLE, Says.WILL)),
+    Alarm('band', limit=20, band=5, gets_note=True, oddities=(Says.UNAVAILABLE, Says.WILL)),
     Alarm('either', fields='tu', limit=20, oddities=(Says.UNAVAILABLE, Says.WILL)),
-    Alarm('gateway', has_per=True, is_prefix=True, oddities=(Says.NULL,)),
+    Alarm('gateway', has_per=True, is_prefix=True, gets_note=True, oddities=(Says.NULL,)),
     Alarm('stays', time_s=TIME_S, oddities=NO_READINGS),
-    Alarm('hovers', time_s=TIME_S, limit=20, band=5, oddities=(Says.UNAVAILABLE, Says.WILL)),
+    Alarm('hovers', time_s=TIME_S, limit=20, band=5, gets_note=True, oddities=(Says.UNAVAILABLE, Says.WILL)),
     Alarm('quiet', is_watchdog=True, time_s=TIME_S, fields='', oddities=(Says.WILL,)),
     Alarm('works', is_watchdog=True, time_s=TIME_S, oddities=(Says.UNAVAILABLE, Says.WILL)),
 ]

@@ -28,6 +28,7 @@ class Arrival(NamedTuple):
     state: str
     alarm_id: str
     reason: str
+    has_right_payload: bool
 
 
 @dataclass
@@ -57,6 +58,7 @@ class Site:
         self.history = history
         self.now = 0
         self.numbers = count(1)
+        self.reports: dict[int, Report] = {}  # by number
         self.retained: dict[str, tuple[int, Report]] = {}  # as devices have left them
         self.saved: dict[str, tuple[int, Report]] = {}  # those in mosquitto.db
         self.rolled_back: dict[str, Report] = {}  # the last report of each topic whose retained message is older
@@ -120,7 +122,12 @@ class Site:
             labels = [received.properties.get(b'alarm_' + name, b'').decode() for name in (b'state', b'id', b'reason')]
             number = int(received.properties.get(b'n', 0))
             alarm = ['', *client.ledgers][received.subscription_id]
-            client.record.arrivals.append(Arrival(self.now, alarm, topic, number, received.qos, *labels))
+            state, alarm_id, reason = labels
+            is_known = alarm in client.ledgers and number in self.reports
+            is_right = not is_known or received.payload == client.ledgers[alarm].alarm.payload_of(self.reports[number])
+            client.record.arrivals.append(
+                Arrival(self.now, alarm, topic, number, received.qos, state, alarm_id, reason, is_right)
+            )
 
     def listed_ids(self, name: str) -> set[str]:
         command = {'command': 'listAlarms', 'clientid': name}
@@ -134,6 +141,7 @@ class Site:
     def enter(self, reports: tuple[Report, ...]) -> list[tuple[int, Report]]:
         """Number the reports, and enter them in the ledgers."""
         numbered = [(next(self.numbers), report) for report in reports]
+        self.reports.update(numbered)
         for number, report in numbered:
             for ledger in self.ledgers():
                 ledger.read(self.now, number, report)

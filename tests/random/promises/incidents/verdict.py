@@ -22,7 +22,7 @@ class Wrong(Enum):
     UNCLOSED = 'an incident stays open'
     EARLY = 'an incident is closed early'
     FALSE = 'an ID belongs to no incident, or to one that has another'
-    LABEL = 'a message has a wrong topic, QoS, state or reason'
+    LABEL = 'a message has a wrong topic, payload, QoS, state or reason'
     LIST = 'listAlarms differs from what the pager has open'
 
 
@@ -71,7 +71,8 @@ class Verdict:
         for each in self.record.arrivals:
             is_labelled = each.alarm_id and each.state == ('resolved' if each.reason else 'firing')
             first = self.threads[each.alarm_id].arrivals[0]
-            if not is_labelled or each.qos != self.record.pager.qos or each.topic != first.topic:
+            is_right = each.has_right_payload and each.qos == self.record.pager.qos and each.topic == first.topic
+            if not is_labelled or not is_right:
                 yield Breach(Wrong.LABEL, each.topic, str(each))
 
     def may_belong(self, thread: Thread, incident: Incident) -> bool:
