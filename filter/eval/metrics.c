@@ -211,7 +211,8 @@ static bool is_false_for_192(const struct sf_delivery *delivery,
 }
 
 /* Whether the alarm is on certain codes, as with .quality.Temp=0. Any other code ends it, also a bad one. */
-static bool watches_codes(const struct sf_metrics *metrics, const struct sf_comparison *comparison) {
+static bool watches_codes(const struct sf_metrics *metrics,
+                          const struct sf_comparison *comparison) {
     const bool is_equality = comparison->wants_scalar && (comparison->kept_for & FOUND_NUMBER) == 0;
     return is_equality && !metrics->compares_values;
 }
@@ -234,9 +235,9 @@ static enum correction correct_quality(const struct sf_delivery *delivery,
     if (metric != SF_METRIC_GOOD) {
         return CORRECTION_EXCLUDES;
     }
-    const bool is_false = tests_null
-                              ? sf_comparison_read(delivery, comparison, message, true) == RESULT_FALSE
-                              : is_false_for_192(delivery, comparison, message, field->slot);
+    const bool is_false =
+        tests_null ? sf_comparison_read(delivery, comparison, message, true) == RESULT_FALSE
+                   : is_false_for_192(delivery, comparison, message, field->slot);
     return is_false ? CORRECTION_FALSE : CORRECTION_NONE;
 }
 
