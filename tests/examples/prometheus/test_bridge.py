@@ -2,8 +2,10 @@
 """The bridge of examples/prometheus between a real broker and Debian's Alertmanager. All servers listen on loopback."""
 
 import http.server
+import itertools
 import json
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -14,6 +16,9 @@ import urllib.request
 from pathlib import Path
 
 import manual
+import mqtt
+import pytest
+import sparkplug_wire
 import stage
 from cases import skip_without
 from paho_python import PYTHON
@@ -24,6 +29,8 @@ skip_without('prometheus-alertmanager')
 
 TEMPLATES = b'/usr/share/prometheus/alertmanager'
 WARM, COLD = '{"t":-5}', '{"t":-18}'
+JSON = {'Content-Type': 'application/json'}
+SITE_WATCHDOG = 'becomes:5m&resolve&.t>-10', 'silent:5m&resolve&per:$topic[0]'  # an edit of the manual's command
 
 
 def serve(handle):
@@ -41,11 +48,11 @@ def serve(handle):
 class Alertmanager(stage.Process):
     """It notifies without delay. `pages` has a line for each alert that it sends to a person."""
 
-    def __init__(self):
+    def __init__(self, group_interval='50ms'):
         self.folder, self.port, self.log, self.pages = stage.new_folder(), stage.new_port(), stage.Log(), stage.Log()
         self.url = f'http://127.0.0.1:{self.port}'
         webhook = {'url': serve(lambda request: self.take_page(request))}
-        route = {'receiver': 'person', 'group_by': ['...'], 'group_wait': '0s', 'group_interval': '50ms'}
+        route = {'receiver': 'person', 'group_by': ['...'], 'group_wait': '0s', 'group_interval': group_interval}
         receivers = [{'name': 'person', 'webhook_configs': [webhook]}]
         settings = {'global': {'resolve_timeout': '1h'}, 'route': route, 'receivers': receivers}
         (self.folder / 'alertmanager.yml').write_text(json.dumps(settings))
@@ -58,7 +65,8 @@ class Alertmanager(stage.Process):
 
     def take_page(self, request):
         for alert in json.loads(request.rfile.read(int(request.headers['Content-Length'])))['alerts']:
-            self.pages.add(f'{alert["status"]} {alert["labels"]["topic"]} {alert["annotations"].get("reason", "")}')
+            reason = alert['annotations'].get('reason', '')
+            self.pages.add(f'{alert["status"]} {alert["labels"]["topic"]} {reason} since {alert["startsAt"]}')
         request.send_response_only(200)
         request.end_headers()
 
@@ -69,6 +77,10 @@ class Alertmanager(stage.Process):
         process = subprocess.Popen([self.program, *flags], cwd=self.root, stderr=subprocess.PIPE, text=True)
         self.watch(process, process.stderr)
         self.log.await_line('Listening on', start)
+
+    def post(self, path, value):
+        request = urllib.request.Request(self.url + path, json.dumps(value).encode(), JSON)
+        urllib.request.urlopen(request).close()
 
     def await_open(self, *topics):
         """Wait until it has exactly one alert for each topic, and return the alerts in that order."""
@@ -83,15 +95,37 @@ class Alertmanager(stage.Process):
             time.sleep(0.02)  # Alertmanager has no event for this
 
 
+class Proxy:
+    """Gives each request to the next Alertmanager, or refuses it. `posts` has the alerts that it has passed on."""
+
+    def __init__(self, *alertmanagers, methods=('GET', 'POST')):
+        self.turns, self.methods, self.posts = itertools.cycle(alertmanagers), methods, stage.Log()
+        self.url = serve(lambda request: self.handle(request))
+
+    def handle(self, request):
+        body = request.rfile.read(int(request.headers.get('Content-Length', 0)))
+        status, answer = 503, b''
+        if request.command in self.methods:
+            url = next(self.turns).url + request.path
+            with urllib.request.urlopen(urllib.request.Request(url, body or None, JSON)) as response:
+                status, answer = response.status, response.read()
+            for alert in json.loads(body or '[]'):
+                self.posts.add(f'{alert["annotations"]["state"]} {alert["labels"]["topic"]}')
+        request.send_response_only(status)
+        request.end_headers()
+        request.wfile.write(answer)
+
+
 class Bridge(stage.Process):
     """The manual's command, with the test's addresses."""
 
-    def __init__(self, broker, url, *flags, edit=('', '')):
+    def __init__(self, broker, url, *flags, edit=('', ''), repeat_ends_s=300):
         self.log = stage.Log()
         words = shlex.split(manual.example('alertmanager-bridge').replace('\\\n', '').replace(*edit))
         program, *arguments = words[words.index('/opt/bridge/bin/python') + 1 :]
         copy = stage.new_folder() / 'bridge'
         source = (stage.ROOT / 'examples/prometheus' / Path(program).name).read_text()
+        source = source.replace('REPEAT_ENDS_S = 300', f'REPEAT_ENDS_S = {repeat_ends_s}')
         copy.write_text(source.replace('RETRY_PAUSE_S = 2', 'RETRY_PAUSE_S = 0.1'))
         self.command = [PYTHON, copy, *arguments, '--port', str(broker.port), '--alertmanager', url, *flags]
         self.start()
@@ -106,7 +140,7 @@ class Bridge(stage.Process):
 class Broker(stage.Broker):
     def __init__(self, lines=''):
         plugin = f'global_plugin {os.environ["TEST_PLUGIN"]}\n{lines}'
-        super().__init__(plugin + manual.recommended_lines(), 'bridge', 'user bridge\ntopic read freezer/#\n')
+        super().__init__(plugin + manual.recommended_lines(), 'bridge', 'user bridge\ntopic read #\n')
         self.start()
 
     def warm_up(self, *freezers, payload=WARM, **options):
@@ -209,5 +243,159 @@ def test_a_redirect_is_not_a_success():
         request.end_headers()
 
     broker = Broker()
-    Bridge(broker, serve(redirect)).log.await_line('redirects')
-    assert broker.log.having('alertmanager-') == []
+    bridge = Bridge(broker, serve(redirect))
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    broker.warm_up(1)
+    broker.log.await_line('Sending PUBLISH to alertmanager-')
+    bridge.log.await_line('redirects', len(bridge.log.lines), times=3)
+    assert broker.log.having('Received PUBACK from alertmanager-') == []
+
+
+def test_a_site_watchdog_ends_on_another_topic():
+    """Only Alertmanager knows the labels: the bridge is killed, and comes back after the end. The alert is silenced."""
+    name = 'Site "Süd", {a|b}\\'
+    broker, bridge, alertmanager = start(edit=SITE_WATCHDOG)
+    bridge.stop()
+    bridge.command[bridge.command.index('FreezerWarm')] = name
+    bridge.command += ['--client-id', 'alertmanager-FreezerWarm']
+    bridge.start()
+    broker.warm_up(1)
+    (alert,) = alertmanager.await_open('freezer/1')
+    alertmanager.pages.await_line('firing freezer/1')
+    broker.log.await_line('Received PUBACK from alertmanager-')
+    matchers = [{'name': 'topic', 'value': 'freezer/1', 'isRegex': False}]
+    silence = {'startsAt': alert['startsAt'], 'endsAt': alert['endsAt'], 'createdBy': 'test', 'comment': 'test'}
+    alertmanager.post('/api/v2/silences', silence | {'matchers': matchers})
+    bridge.stop(signal.SIGKILL)
+    broker.cool_down(2)
+    bridge.start()
+    alertmanager.await_open()
+
+
+def test_a_sparkplug_node_returns_with_a_birth(tmp_path):
+    (tmp_path / 'config.json').write_text(json.dumps({'formats': sparkplug_wire.FORMATS}))
+    edit = 'freezer/%2B?becomes:5m&resolve&.t>-10', 'spBv1.0/plant/%23?silent:5m&resolve'
+    broker, _, alertmanager = start(lines=f'plugin_opt_config_file {tmp_path}/config.json\n', edit=edit)
+    birth = mqtt.publication('spBv1.0/plant/NBIRTH/gw', sparkplug_wire.birth(['Temp']))
+    broker.client.ping(birth)
+    broker.client.ping(
+        mqtt.publication('spBv1.0/plant/NDATA/gw', sparkplug_wire.payload([sparkplug_wire.metric(0, 21)]))
+    )
+    broker.wait(300)
+    alertmanager.pages.await_line('firing spBv1.0/plant/NDATA/gw')
+    broker.client.ping(birth)
+    alertmanager.pages.await_line('resolved spBv1.0/plant/NDATA/gw recovered')
+    alertmanager.await_open()
+
+
+def test_a_repeat_on_another_topic_keeps_the_labels_across_a_restart_of_alertmanager():
+    broker, _, alertmanager = start('--interval', '0.2', edit=(':5m', '&per:$topic[0]'))
+    broker.warm_up(1)
+    alertmanager.await_open('freezer/1')
+    alertmanager.stop()
+    broker.warm_up(2, payload='{"t":-1}')
+    alertmanager.start()
+    broker.log.await_line("'freezer/2'", times=3)  # the device's message, and two repeats
+    alertmanager.await_open('freezer/1')
+
+
+def test_an_end_closes_each_alert_with_its_id_and_keeps_the_time_of_the_start():
+    broker, _, alertmanager = start()
+    broker.warm_up(1, 2)
+    first, _ = alertmanager.await_open('freezer/1', 'freezer/2')
+    twin = {'labels': first['labels'] | {'topic': 'freezer/3'}, 'startsAt': '2020-01-02T03:04:05Z'}
+    other_alarm = {'labels': first['labels'] | {'topic': 'freezer/4', 'alertname': 'Other'}}
+    alertmanager.post('/api/v2/alerts', [twin, other_alarm])
+    alertmanager.pages.await_line('firing freezer/3')
+    broker.cool_down(1)
+    alertmanager.await_open('freezer/2', 'freezer/4')
+    alertmanager.pages.await_line('resolved freezer/3 recovered since 2020-01-02T03:04:05')
+
+
+def test_alertmanager_restarts_before_it_has_notified_of_an_end():
+    broker, alertmanager = Broker(), Alertmanager(group_interval='1h')
+    Bridge(broker, alertmanager.url, '--interval', '0.2', edit=SITE_WATCHDOG)
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    broker.warm_up(1)
+    alertmanager.pages.await_line('firing freezer/1')
+    broker.cool_down(2)
+    alertmanager.await_open()
+    alertmanager.stop()
+    assert alertmanager.pages.having('resolved') == []
+    alertmanager.start()
+    alertmanager.pages.await_line('resolved freezer/1 recovered')
+
+
+def test_an_end_is_retried_at_a_member_after_its_repeats_are_over():
+    broker, first, second = Broker(), Alertmanager(), Alertmanager()
+    near, far = Proxy(first), Proxy(second)
+    Bridge(broker, far.url, '--alertmanager', near.url, '--interval', '0.2', repeat_ends_s=0)
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    broker.warm_up(1, 2)
+    for member in first, second:
+        member.await_open('freezer/1', 'freezer/2')
+    far.methods = ()
+    broker.cool_down(1)
+    first.await_open('freezer/2')
+    broker.log.await_line('Sending SUBACK', len(broker.log.lines), times=3)
+    near.posts.await_line('firing freezer/2', len(near.posts.lines), times=2)
+    n_posts = len(near.posts.lines)
+    near.posts.await_line('firing freezer/2', n_posts, times=3)
+    assert near.posts.having('resolved', n_posts) == []
+    second.await_open('freezer/1', 'freezer/2')
+    far.methods = near.methods
+    second.await_open('freezer/2')
+
+
+@pytest.mark.parametrize('fault', [signal.SIGKILL, signal.SIGSTOP], ids=['dead', 'frozen'])
+def test_one_member_is_enough_for_more_alarms_than_the_window(fault):
+    broker, first, second = Broker(), Alertmanager(), Alertmanager()
+    first.process.send_signal(fault)
+    Bridge(broker, first.url, '--alertmanager', second.url, edit=(':5m', ''))
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    freezers = range(100, 210)
+    broker.warm_up(*freezers)
+    broker.log.await_line('Received PUBACK from alertmanager-', times=len(freezers))
+    second.await_open(*(f'freezer/{freezer}' for freezer in freezers))
+
+
+def test_a_load_balancer_that_passes_only_posts():
+    broker, pair = Broker(), [Alertmanager(), Alertmanager()]
+    bridge = Bridge(broker, Proxy(*pair, methods=['POST']).url, '--interval', '0.2', edit=SITE_WATCHDOG)
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    broker.warm_up(1)
+    for member in pair:
+        member.await_open('freezer/1')
+    broker.cool_down(2)
+    for member in pair:
+        member.await_open()
+    bridge.log.await_line('Allow GET')
+
+
+def test_a_returning_alertmanager_gets_the_open_alerts_before_an_end():
+    """With only the end, it would report the whole group as resolved."""
+    broker, proxy = Broker(), Proxy(Alertmanager())
+    bridge = Bridge(broker, proxy.url, '--interval', '3600')
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    broker.warm_up(1)
+    broker.log.await_line('Received PUBACK from alertmanager-')
+    proxy.methods = ()
+    broker.cool_down(1)
+    broker.warm_up(2)
+    broker.log.await_line('Sending PUBLISH to alertmanager-', times=3)
+    bridge.log.await_line('trying again', len(bridge.log.lines), times=3)
+    proxy.methods = 'GET', 'POST'
+    proxy.posts.await_line('resolved')
+    assert proxy.posts.lines[:2] == ['firing freezer/1', 'firing freezer/2']
+    broker.log.await_line('Sending SUBACK to alertmanager-', times=2)
+
+
+def test_the_manual_clears_a_stuck_alert():
+    broker, _, alertmanager = start()
+    broker.warm_up(1)
+    (alert,) = alertmanager.await_open('freezer/1')
+    alertmanager.pages.await_line('firing freezer/1')
+    command = manual.example('alertmanager-clear').replace('http://127.0.0.1:9093', alertmanager.url)
+    subprocess.run(re.sub(r'alarm_id=\w+', f'alarm_id={alert["labels"]["alarm_id"]}', command), shell=True, check=True)
+    alertmanager.pages.await_line('resolved freezer/1')
+    alertmanager.await_open()
