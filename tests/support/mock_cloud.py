@@ -39,6 +39,12 @@ def listen(port: int, take_link: Callable[[socket.socket], None]) -> None:
     threading.Thread(target=accept, daemon=True).start()
 
 
+def read_subscribe(body: bytes) -> str:
+    """The topic filter of a SUBSCRIBE that has only one, and less than 128 bytes of properties."""
+    properties_end = 3 + body[2]
+    return body[properties_end + 2 : -1].decode()
+
+
 class MockCloud:
     """It keeps no sessions, and treats each message as its `policy` says. `offer` has the properties of its CONNACK."""
 
@@ -67,7 +73,7 @@ class MockCloud:
                 self.log.add('ping')
                 link.sendall(b'' if answer == FALL_SILENT else mqtt.packet(mqtt.PINGRESP))
             elif first_byte == mqtt.SUBSCRIBE:
-                topic = body[5:-1].decode()
+                topic = read_subscribe(body)
                 answer = self.subscription_policy(topic)
                 self.log.add(f'subscription {topic} is {"granted" if answer == ACCEPT else "refused"}')
                 self.send(link, packets, answer, mqtt.SUBACK, body[:2] + b'\0')

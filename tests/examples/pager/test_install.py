@@ -73,7 +73,9 @@ def test_the_steps_of_the_manual():
     expect(run_steps(steps, EXAMPLE, folder), 'freezer/1\nenable --now pager-check.timer\n')
     expect((start_unit('pager-check.service', log).wait(PATIENCE_S), log.lines), (0, log.lines))
     service.log.await_line('/quiet test on pagertest/alarm')
-    expect(service.log.having('/loud'), ['/loud alarm on freezer/1: {"temperature":-3}'])
+    (page,) = service.log.having('/loud')
+    printed = manual.example('pager-page').strip().replace('becomes:5m', 'becomes:1s')
+    expect(re.sub('ID: [0-9a-f]{16}$', '', page), '/loud ' + re.sub('ID: .*', '', printed))
     expect(log.having('the broker says'), [])
 
     Path('/etc/pager/devices').write_text(manual.example('pager-device-list'))

@@ -99,14 +99,15 @@ def test_a_repeat_without_the_dup_flag_is_the_newest_alarm():
     assert page_all(queue) == [('b', None), ('a', 7)]
 
 
-def test_another_topic_payload_or_kind_is_not_a_repeat():
+def test_another_topic_payload_kind_or_subscription_is_not_a_repeat():
     queue = new_queue()
     add(queue, 'a', 1)
     queue.forget_packet_ids()
     add(queue, 'a', 1, topic='door')
     add(queue, 'b', 2)
     add(queue, 'a', 3, kind=pager.Kind.SILENCE)
-    assert page_all(queue) == [('a', None), ('a', 1), ('b', 2), ('a', 3)]
+    add(queue, 'a', 4, subscription='other')
+    assert page_all(queue) == [('a', None), ('a', 1), ('b', 2), ('a', 3), ('a', 4)]
 
 
 def test_a_reused_identifier_does_not_acknowledge_the_older_alarm():

@@ -70,6 +70,12 @@ def test_a_refused_line_leaves_the_others(read, text, reason):
     assert reason in found.errors[0]
 
 
+def test_each_prefix_is_a_subscription_of_its_own(read):
+    lines = ['?a=1/t/+', '?a=2/t/+', '?a=%31/t/+', '?a=1/u', 't/%2B?a=3']
+    found = read('\n '.join(['', *lines, lines[0]]) + '\nunsubscribe =\n ?a=0/t/+\n ?a=1/u').subscriptions
+    assert found == pager.Subscriptions(['good', *lines, TEST], ['?a=0/t/+'])
+
+
 @pytest.mark.parametrize('successor', [' a?b=#', 'a?b=2', ' a/#?b=1', '\n# not indented\nc?b=1\nd?b=1'])
 def test_an_old_filter_stays_while_its_successor_is_refused(read, successor):
     assert read(f'{successor}\nunsubscribe = a?b=1').subscriptions.unwanted == []

@@ -167,7 +167,7 @@ def test_page_succeeds_only_if_the_service_has_the_alarm():
         pager.log.await_line(f'HTTP status {service.status}')
     service.status = 204
     pager.log.await_line(': paged')
-    expect(set(service.log.lines), {'/loud alarm on freezer/1: @file "$(id)"\nü'})
+    expect(set(service.log.lines), {f'/loud alarm on freezer/1: @file "$(id)"\nü\nSubscription: {LEAKS}'})
 
 
 def test_users_learn_how_many_test_alarms_their_service_must_take():

@@ -3,7 +3,7 @@
 
 import mqtt
 from connection import read_publish
-from mock_cloud import NOT_AUTHORIZED, MockCloud
+from mock_cloud import NOT_AUTHORIZED, MockCloud, read_subscribe
 from paging import EXAMPLE, LEAKS, WATCHDOG, Broker, Pager, expect_result, start, together
 from stage import new_folder
 
@@ -102,7 +102,7 @@ class Refuser(MockCloud):
         link.sendall(mqtt.packet(mqtt.CONNACK, bytes(3)))
         for first_byte, body in packets:
             if first_byte == mqtt.SUBSCRIBE:
-                line = body[5:-1].decode()
+                line = read_subscribe(body)
                 link.sendall(mqtt.packet(mqtt.SUBACK, body[:2] + bytes([0, self.codes.get(line, 1)])))
                 self.log.add(f'subscribe {line}')
             elif first_byte == mqtt.UNSUBSCRIBE:
