@@ -91,7 +91,9 @@ def test_share_groups_that_differ_only_in_where_stay_apart():
 
 
 def test_default_filter():
-    site = Site('t/1', config={'defaults': [{'topic': 't/1', 'filter': f'changed&get:.value&{TEMP}'}]})
+    site = Site(
+        't/1', config={'subscriptions': [{'name': 'temp', 'topic': 't/1', 'filter': f'changed&get:.value&{TEMP}'}]}
+    )
     site.say(reading('temp', 20), reading('battery', 3), reading('temp', 20), reading('temp', 21))
     assert site.hear() == ['20', '21']
 
@@ -284,5 +286,5 @@ def test_ignored_messages_do_not_hide_a_misspelt_condition():
 
 
 def test_time_that_where_cannot_read_gets_a_note_however_late():
-    reports = [{'ts': 4e9, 't': 1}] * 40 + [{'ts': 'yesterday', 't': 99}]
+    reports = [{'ts': 4e9, 't': 1}] * 40 + [{'ts': '31.12.2026', 't': 99}]
     assert 'in where:, in a message on t/1' in log_after('becomes&where:sql:AGE(.ts) < 300&.t>30', *reports)

@@ -189,13 +189,19 @@ def verdict(expression: Expression, fields: dict[str, Value], is_readable: bool)
 
 
 def news(
-    expression: Expression, fields: dict[str, Value], is_readable: bool, is_partial: bool, has_by: bool
+    expression: Expression, fields: dict[str, Value], is_readable: bool, is_partial: bool, has_by: bool, is_whole: bool
 ) -> dict[Place, Result]:
-    """The results that a message gives to comparisons. The others keep theirs."""
+    """The results that a message gives to comparisons. The others keep theirs. `is_whole`: where: has selected it."""
     truths, results = read(expression, fields, is_readable), {}
     for place, comparison, is_negated in comparisons(expression):
         result = comparison.result(fields, truths[place], is_negated)
         lacks_list = result is Doubt.GONE or comparison.find(fields) == [Gap.EMPTY_LIST]
+        if (
+            is_whole
+            and set(comparison.find(fields)) == {Gap.NO_ELEMENT}
+            and not (is_negated and '*' in comparison.steps)
+        ):
+            result = False
         if result is not None and not (is_partial and lacks_list) and not (has_by and result is Doubt.NULL):
             results[place] = result
     return results

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Alarms in random histories with null, nan and missing lists. The model, a broker, mosquitto_filter grep and the replay that the web
-console shows must all give the same alarms.
+"""Alarms and `changed:` in random histories with null, nan and missing lists, with and without where:. The model, a broker,
+mosquitto_filter grep and the replay that the web console shows must all deliver the same.
 
     TEST_SEED=<number> TEST_LONG=1 scripts/test broker-gaps_random
 """
@@ -10,12 +10,12 @@ import os
 import random
 
 import lives
-from conditions import Comparison, Junction, number_of, verdict
+from conditions import ALWAYS, Comparison, Junction, number_of, verdict
 from model import Message, Options, replay
 from plugin_broker import CONTROL, PluginBroker
 from seed import IS_LONG, SEED
 
-N_FILTERS, N_DEVICES, N_STEPS = (1000 if IS_LONG else 40), 4, 30
+N_FILTERS, N_DEVICES, N_STEPS = (1000 if IS_LONG else 50), 4, 30
 STEP_S, WAIT_S = 10, 25  # so no alarm is due in the moment of a message
 END_S = N_STEPS * STEP_S + WAIT_S
 MISSING = None
@@ -62,7 +62,18 @@ COMPARISONS = [
 ]
 
 
+SELECTORS = [
+    Comparison('.i >= 0', '.i', 'order', lambda _: True),
+    Junction('NOT', (Comparison('.rssi IS NOT NULL', '.rssi', 'presence', lambda _: True),)),
+    Comparison('.t > 5', '.t', 'order', above_5),
+]
+
+
 def choose_options(choose):
+    where = tuple(choose.sample(SELECTORS, choose.choice([0, 0, 1])))
+    if choose.random() < 0.2:
+        condition = choose.choice([ALWAYS, ALWAYS, COMPARISONS[2], COMPARISONS[3]])
+        return Options(condition, changed=choose.choice([('.e',), ('.d', '.e'), ('.e', '.s')]), where=where)
     one, other = choose.sample(COMPARISONS, 2)
     expression = choose.choice(
         [one, one, Junction('NOT', (one,)), Junction('AND', (one, other)), Junction('OR', (one, other))]
@@ -72,13 +83,17 @@ def choose_options(choose):
         becomes=choose.choice([0, WAIT_S, WAIT_S]),
         partial=choose.random() < 0.2,
         skips_first=choose.random() < 0.2,
+        where=where,
     )
 
 
 def write_filter(options):
-    words = [f'becomes:{WAIT_S}s' if options.becomes else 'becomes']
+    words = [
+        'changed:' + ','.join(options.changed) if options.changed else 'becomes' + f':{WAIT_S}s' * bool(options.becomes)
+    ]
+    words += ['where:sql:' + each.text for each in options.where]
     words += ['partial'] * options.partial + ['skip:first'] * options.skips_first
-    return '&'.join([*words, 'sql:' + options.expression.text])
+    return '&'.join(words + ['sql:' + options.expression.text] * (options.expression is not ALWAYS))
 
 
 def choose_messages(choose):
@@ -91,7 +106,10 @@ def choose_messages(choose):
             members = members if choose.random() < 0.9 else {'rssi': '-80'}
             members['i'] = str(len(messages))
             payload = '{' + ','.join(f'"{name}":{value}' for name, value in members.items()) + '}'
-            fields = {f'.{name}': None if value == 'null' else value.strip('"') for name, value in members.items()}
+            fields = {
+                f'.{name}': None if value == 'null' else value.strip('"').replace(' ', '')
+                for name, value in members.items()
+            }
             messages.append((step * STEP_S, f'd/{device}', payload, fields | {'.': payload}))
     return messages
 

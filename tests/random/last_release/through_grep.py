@@ -286,7 +286,7 @@ OPTIONS = [
     'every:10s', 'changed', 'changed:.t', 'becomes', 'becomes:10s', 'silent:10s', 'by:2', 'except:.t', 'only:.t',
     'partial', 'refresh:10s', 'unless:.s', 'unless:changed:.s', 'per:.s', 'per:$topic[0]', 'get:.t', 'get:.',
     'skip:first', 'mean:.t', 'min:.t', 'max:.t', 'avg:.t', '$topic[0]=a', 'spike:.t:5', 'cooldown:10s',
-    'resolve', 'while',
+    'resolve', 'while', 'where:.s=0',
 ]
 # fmt: on
 WORDS = sorted(

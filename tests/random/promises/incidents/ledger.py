@@ -34,6 +34,7 @@ class Incident:
     is_rearmed: bool = False
     may_forget_rearming: bool = False
     may_split_at: set[int] = field(default_factory=set)
+    may_be_over: bool = False  # a report with a new field has omitted the faults, so the next one is a new incident
 
 
 @dataclass
@@ -66,7 +67,7 @@ class Ledger:
 
     def read(self, now: int, number: int, report: Report) -> None:
         key = Key(report.topic, report.sensor)
-        if not report.topic.startswith(self.alarm.level + '/'):
+        if not report.topic.startswith(self.alarm.level + '/') or self.alarm.ignores(report):
             return
         if self.alarm.true_branches(report):
             self.unconfirmed.discard(key)
@@ -106,6 +107,10 @@ class Ledger:
         incident, branches = self.active[key], self.alarm.true_branches(report)
         if self.alarm.is_healthy(report):
             self.end(now, key, 'recovered', number)
+        elif report.says is Says.NEW_FIRMWARE:
+            incident.may_be_over = True
+        elif incident.may_be_over:
+            self.read_before_fault(now, key, number, report)
         elif not branches:
             if report.says in (Says.NULL, Says.HEALTHY_WILL) and not self.alarm.time_s:
                 incident.is_rearmed = True
@@ -139,6 +144,8 @@ class Ledger:
             if timer.left_s > 0:
                 continue
             del self.timers[key]
+            if key in self.active and self.active[key].may_be_over:
+                self.end(now, key, 'replaced')
             if key in self.active:  # a will has restarted the watchdog
                 self.active[key].reports |= timer.reports
             else:
@@ -154,6 +161,9 @@ class Ledger:
             if not still_holds(incident.newest):
                 self.end(now, key, 'edited')
         self.timers = {key: timer for key, timer in self.timers.items() if still_holds(timer.newest)}
+        if old.has_where and not alarm.has_where:  # it may have ignored a sign of life
+            for timer in self.timers.values():
+                timer.left_s = alarm.time_s
         self.interrupt()
 
     def interrupt(self) -> None:

@@ -16,6 +16,8 @@ N_DEVICES = 3  # for each alarm. Device 0 retains its reports
 
 class Says(Enum):
     READING, NULL, UNAVAILABLE, WILL, HEALTHY_WILL, RETIREMENT = range(6)
+    OTHER_KIND = 6  # another sensor on the topic sends healthy values, but no stamp
+    NEW_FIRMWARE = 7  # a healthy report with a new field
 
 
 @dataclass(frozen=True)
@@ -27,6 +29,7 @@ class Report:
     sensor: int = 0
     qos: int = 0
     stamp: int = 0  # most reports have 0, so two faults can have equal payloads
+    lists_faults: bool = False  # it has an array of faults, but only while t is too high
 
     @property
     def is_will(self) -> bool:
@@ -34,13 +37,26 @@ class Report:
 
     @property
     def retain(self) -> bool:
-        return self.says is Says.RETIREMENT or self.topic.endswith('/0') and not self.is_will
+        return (
+            self.says is Says.RETIREMENT
+            or self.topic.endswith('/0')
+            and not self.is_will
+            and self.says is not Says.OTHER_KIND
+        )
 
     @property
     def payload(self) -> bytes:
         words = {Says.UNAVAILABLE: b'unavailable', Says.WILL: b'offline', Says.RETIREMENT: b''}
         t, u = {Says.NULL: (None, None), Says.HEALTHY_WILL: (0, 0)}.get(self.says, (self.t, self.u))
-        fields = {'id': self.sensor, 't': t, 'u': u, 'stamp': self.stamp} | ({'note': self.note} if self.note else {})
+        fields: dict[str, object] = {'id': self.sensor, 't': t, 'u': u, 'stamp': self.stamp} | (
+            {'note': self.note} if self.note else {}
+        )
+        if self.lists_faults:
+            fields = {'stamp': self.stamp} | ({'faults': [1]} if self.t > 10 else {})
+        if self.says is Says.NEW_FIRMWARE:
+            fields = {'stamp': self.stamp, 'firmware': 2}
+        if self.says is Says.OTHER_KIND:
+            fields = {'id': self.sensor, 't': 0, 'u': 0}
         return words.get(self.says, json.dumps(fields).encode())
 
     @property
@@ -64,16 +80,23 @@ class Alarm:
     has_per: bool = False
     is_prefix: bool = False
     gets_note: bool = False
+    has_where: bool = False  # it selects the messages with a stamp
+    reads_faults: bool = False  # in place of t
     oddities: tuple[Says, ...] = ()  # what its devices send besides readings
 
     @property
     def level(self) -> str:
         return self.tree or self.name
 
+    def ignores(self, report: Report) -> bool:
+        return self.has_where and report.says in (Says.UNAVAILABLE, Says.WILL, Says.OTHER_KIND)
+
     def true_branches(self, report: Report) -> set[str]:
         return {name for name in self.fields if report.says is Says.READING and getattr(report, name) > self.limit}
 
     def is_healthy(self, report: Report) -> bool:
+        if report.says is Says.NEW_FIRMWARE:
+            return self.has_where
         return report.says is Says.READING and all(
             getattr(report, name) <= self.limit - self.band for name in self.fields
         )
@@ -87,7 +110,10 @@ class Alarm:
     def __str__(self) -> str:
         parts = [('silent' if self.is_watchdog else 'becomes') + f':{self.time_s}s' * bool(self.time_s), 'resolve']
         parts += [f'by:{self.band}'] * bool(self.band) + ['per:.id'] * self.has_per + ['get:.note'] * self.gets_note
-        if self.fields:
+        parts += ['where:.stamp>=0'] * self.has_where
+        if self.reads_faults:
+            parts += ['.faults[*]=1']
+        elif self.fields:
             parts += ['while'] * self.is_watchdog
             parts += ['sql:' + ' OR '.join(f'.{name} > {self.limit}' for name in self.fields)]
         text = '&'.join(parts)
@@ -101,12 +127,14 @@ HOT = Alarm('hot', oddities=(*NO_READINGS, Says.HEALTHY_WILL))
 ALARMS = [
     HOT,
     Alarm('band', limit=20, band=5, gets_note=True, oddities=(Says.UNAVAILABLE, Says.WILL)),
-    Alarm('either', fields='tu', limit=20, oddities=(Says.UNAVAILABLE, Says.WILL)),
+    Alarm('either', fields='tu', limit=20, has_where=True, oddities=(Says.UNAVAILABLE, Says.WILL, Says.OTHER_KIND)),
     Alarm('gateway', has_per=True, is_prefix=True, gets_note=True, oddities=(Says.NULL,)),
     Alarm('stays', time_s=TIME_S, oddities=NO_READINGS),
     Alarm('hovers', time_s=TIME_S, limit=20, band=5, gets_note=True, oddities=(Says.UNAVAILABLE, Says.WILL)),
     Alarm('quiet', is_watchdog=True, time_s=TIME_S, fields='', oddities=(Says.WILL,)),
     Alarm('works', is_watchdog=True, time_s=TIME_S, oddities=(Says.UNAVAILABLE, Says.WILL)),
+    Alarm('lists', time_s=TIME_S, reads_faults=True, oddities=(Says.UNAVAILABLE, Says.WILL)),
+    Alarm('chosen', time_s=TIME_S, reads_faults=True, has_where=True, oddities=(Says.OTHER_KIND, Says.WILL)),
 ]
 # As in the sample of examples/pager, its subscription overlaps with that of a watchdog.
 OVERLAPPING = Alarm('warm', tree='quiet', time_s=TIME_S, oddities=(Says.WILL,))
@@ -114,7 +142,7 @@ EDITS: dict[str, list[dict[str, Any]]] = {
     'hot': [{'fields': 't', 'limit': 10}, {'fields': 't', 'limit': 20}, {'fields': 'u', 'limit': 10}],
     'gateway': [{'limit': 10}, {'limit': 20}],
     'stays': [{'limit': 10}, {'limit': 20}],
-    'quiet': [{'time_s': TIME_S}, {'time_s': TIME_S + 1}],
+    'quiet': [{'time_s': TIME_S}, {'time_s': TIME_S + 1}, {'has_where': True}],
 }
 
 
@@ -142,7 +170,7 @@ WEIGHTS = {
     'publish': 40, 'burst': 12, 'wait': 14, 'noise': 4, 'rest': 2,
     'subscribe': 4, 'edit': 6, 'stall': 3, 'leave': 3, 'cut': 3, 'come_back': 10,
     'save': 2, 'reload': 1, 'restart': 1, 'crash': 1, 'crash_during': 1,
-    'raise_threshold': 2, 'crash_unread': 1,
+    'raise_threshold': 2, 'crash_unread': 1, 'new_firmware': 1,
 }
 # fmt: on
 
@@ -156,7 +184,7 @@ def random_report(random: Random, alarm: Alarm) -> Report:
     # does not take it for a recovery. broker/alarms/test_evidence.py and common/throttle/test_recovery.c have both cases.
     stamp = random.randrange(1, 10**9) if (alarm.is_watchdog or alarm.tree) and device == 0 else 0
     says = Says.READING if stamp and says is Says.WILL else says
-    return Report(f'{alarm.level}/{device}', says, t, u, sensor, random.randrange(3), stamp)
+    return Report(f'{alarm.level}/{device}', says, t, u, sensor, random.randrange(3), stamp, alarm.reads_faults)
 
 
 def raise_threshold(random: Random, pager: Pager) -> Iterator[Step]:
@@ -176,6 +204,14 @@ def crash_unread(random: Random, pager: Pager) -> Iterator[Step]:
     yield 'stall', pager.name
     yield 'publish', *(random_report(random, random.choice(pager.alarms)) for _ in range(12))
     yield ('crash',)
+
+
+def new_firmware(alarm: Alarm) -> Iterator[Step]:
+    """A device recovers with a report that has a new field, and then fails again."""
+    healthy = Report(f'{alarm.level}/1', lists_faults=True)
+    for report in healthy, replace(healthy, says=Says.NEW_FIRMWARE):
+        yield 'publish', report, replace(healthy, t=25)
+        yield 'wait', 3
 
 
 def random_steps(random: Random, pagers: list[Pager], n_steps: int) -> Iterator[Step]:
@@ -199,6 +235,8 @@ def random_steps(random: Random, pagers: list[Pager], n_steps: int) -> Iterator[
             yield name, pager.name
         elif name == 'raise_threshold':
             yield from raise_threshold(random, random.choice([each for each in pagers if HOT in each.alarms]))
+        elif name == 'new_firmware':
+            yield from new_firmware(random.choice([each for each in alarms if each.reads_faults]))
         elif name == 'crash_unread':
             yield from crash_unread(random, pager)
         else:
@@ -211,8 +249,8 @@ def random_history(seed: int, n_steps: int) -> History:
     alarms = random.sample(ALARMS, len(ALARMS))
     shares = [
         alarms[:4],
-        alarms[4:7],
-        alarms[7:],
+        alarms[4:-1],
+        alarms[-1:],
         [HOT],
         [a for a in [*ALARMS, OVERLAPPING] if a.level == 'quiet'],
     ]
