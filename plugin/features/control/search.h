@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * search: the key "search" of listFilters, listAlarms and listRules. ASCII letters match in any case. The time is linear in the
+ * search: the key "search" of listFilters, listAlarms and listRules. Letters match in any case. The time is linear in the
  * length of the text, which clients choose.
  */
 #ifndef PLUGIN_SEARCH_H

@@ -70,14 +70,14 @@ def test_list_is_paged_and_searched():
     site.add_client('second', PER)
     for name in 'abc':
         site.say(11, topic=f't/{name}')
-    site.say({'id': 'Pump9', 't': 11}, topic='p')
+    site.say({'id': 'PumpÜ9', 't': 11}, topic='p')
     page = site.control('listAlarms', offset=1, count=2)
     assert (page['totalCount'], page['offset'], topics(page['alarms'])) == (4, 1, ['t/b', 't/c'])
     page = site.control('listAlarms', clientid='pager', offset=2)
     assert (page['totalCount'], topics(page['alarms'])) == (3, ['t/c'])
     for search, found in (
         ('T/B', 't/b'),
-        ('pump9', 'p'),
+        ('pumpü9', 'p'),
         ('.id=pump', 'p'),
         ('second', 'p'),
         ('per:', 'p'),
