@@ -20,7 +20,7 @@ const N_CHECKED = 60; /* filters that the tool is asked about */
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
 const SCRIPTS =
     'dom mqtt subscription fields conditions choices same-element changes message feed history sparkplug scopes ' +
-    'menu-items boxes answers preview';
+    'menu-items selectors boxes answers preview';
 for (const name of SCRIPTS.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
     vm.runInThisContext(fs.readFileSync(filename, 'utf8'), {filename});
@@ -590,7 +590,7 @@ const cases = {
             ['#?', 'pump .state', 'once', {}, 'pump?becomes&.state=unavailable'],
             ['#?', 'pump .fault', 'once', {relation: '!='}, 'pump?becomes&.fault!=none'],
             ['#?', 'pump .on', 'once', {}, 'pump?becomes&.on=unknown'],
-            ['#?', 'pump .job', 'once', {}, 'pump?becomes&sql:.job IS NULL'],
+            ['#?', 'pump .job', 'once', {}, 'pump?becomes&where:sql:EXISTS(.job)&sql:.job IS NULL'],
             ['#?', 'pump .bar', 'once', {}, 'pump?becomes&.bar=jammed'],
             ['#?', 'pump .bar', 'mean', {}, 'pump?every:1m&mean:.bar&only:.bar'],
         ]);
@@ -771,6 +771,56 @@ const cases = {
             [DEVICE, 'spBv1.0/g/+/n/+', '#'],
         );
     },
+    'a Sparkplug metric gets an alarm on its quality, and none on null'() {
+        const topic = 'spBv1.0/g/NDATA/m';
+        for (const decoded of ['{"metrics":{"T":5}}', '{"metrics":{"T":null,"a b":null},"quality":{"T":0}}'])
+            seen.add({topic, decoded, properties: [], attributes: {}, bytes: 9, time: 0});
+        const alarm = (name) => `spBv1.0/g/+/m?becomes&get:.&sql:.quality.${name} NOT BETWEEN 192 AND 255`;
+        // prettier-ignore
+        checkExamples([
+            ['#?', `${topic} .metrics.T`, 'once', {}, 'spBv1.0/g/+/m?becomes&get:.&.metrics.T<5'],
+            ['#?', `${topic} .metrics.T`, 'once', {relation: '=', value: 'null'}, 'Sparkplug sends only changes, and a missing metric would count as null.'],
+            ['#?', `${topic} .metrics.a%20b`, 'once', {}, 'Type the value to compare with.'],
+            ['#?', `${topic} .metrics.a%20b`, 'quality', {}, alarm('"a b"')],
+            [alarm('T'), `${topic} .quality.T`, 'quality', {}, alarm('T')],
+            ['#?every:1m', `${topic} .metrics.T`, 'quality', {}, ['New alarm: ' + alarm('T')]],
+        ]);
+    },
+    'an alarm looks only at messages like this one'() {
+        for (const payload of ['{"type":"battery","port":1}', '{"type":"temp","port":2,"v":9,"e":null}'])
+            publish('gw', payload);
+        const ALARM = 'gw?becomes&.v>30';
+        // prettier-ignore
+        checkExamples([
+            [ALARM, 'gw .type', 'where', {}, 'gw?becomes&where:.type=temp&.v>30'],
+            [ALARM, 'gw .port', 'where', {}, 'gw?becomes&where:.port=2&.v>30'],
+            [ALARM, 'gw .v', 'where', {}, 'gw?becomes&where:sql:.v IS NOT NULL&.v>30'],
+            [ALARM, 'gw .v', 'where', {value: '-100'}, 'gw?becomes&where:.v>-100&.v>30'],
+            [ALARM, 'gw .v', 'where', {value: '30'}, 'That would also ignore the messages which end the alarm.'],
+            ['gw?becomes&where:.type=hum&where:.port=2&.v>30', 'gw .type', 'where', {}, 'gw?becomes&where:.type=temp&where:.port=2&.v>30'],
+            ["gw?becomes&where:sql:.type <> 'a&b=c'&sql:.v > 30", 'gw .v', 'condition', {value: '5'}, "gw?becomes&where:sql:.type <> 'a&b=c'&sql:.v > 5"],
+            ['gw?.type=temp', 'gw .v', 'once', {}, ['New alarm: gw?becomes&.v<9',
+                'Only look at messages in which .type is temp: gw?becomes&where:.type=temp&.v<9', 'Both at once: gw?becomes&.type=temp&.v<9']],
+            ['#?', 'gw .e', 'once', {}, 'gw?becomes&where:sql:EXISTS(.e)&sql:.e IS NULL'],
+        ]);
+        for (const filter of ['', '.v>30', 'becomes&.type=temp'])
+            assert(!menuAt({topic: 'gw', filter}, 'gw .type').groups[0].some(({name}) => name == 'where'), filter);
+        assert.strictEqual(page.withoutPart('becomes&where:.type=temp&.v>30', '.v>30'), '');
+        assert.strictEqual(
+            page.readableFilter("becomes&where:sql:.a = '&kv:'&kv:.v>3"),
+            "becomes&where:sql:.a = '&kv:'&.v>3",
+        );
+        assert.strictEqual(
+            page.subscriptionOf('t', "changed&where:sql:.a = '%2F/'&.b=%2F", true).text,
+            "?changed&where:sql:.a = '%252F%2F'&.b=%2F/t",
+        );
+    },
+    'a click keeps DISTINCT and EXISTS': () =>
+        // prettier-ignore
+        checkExamples([
+            ['#?sql:EXISTS(.t) AND .h IS DISTINCT FROM 5 AND .t > 3', T, 'condition', {value: '4'}, '#?sql:EXISTS(.t) AND .h IS DISTINCT FROM 5 AND .t > 4'],
+            ['#?sql:.t IS NOT DISTINCT FROM .h OR NOT EXISTS(.h)', T, 'condition', {}, '#?sql:(.t IS NOT DISTINCT FROM .h OR NOT EXISTS(.h)) AND .t < 21.5'],
+        ]),
     'the same element of a list': checkSameElement,
     'a filter that becomes SQL keeps its meaning': checkClausesInSql,
     'random clicks': clickAtRandom,
@@ -788,17 +838,16 @@ function pick(list) {
 /** A reader of its own, for the simple filters that the menus write. */
 function read(filter) {
     const [head, sql] = filter.replace(/ANY\(|[()]/g, '').split(/(?:^|&)sql:/);
+    const isCondition = (clause) => /[<=>]/.test(clause) && !clause.startsWith('where:');
     const clauses = head.split('&').filter(Boolean);
-    const conditions = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(/ AND | OR /) ?? [])].map(
-        (text) => {
-            const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
-            const relation = {'<>': '!=', 'IS NOT': '!=', IS: '='}[sign] ?? sign;
-            const plain = (text) => decodeURIComponent(text.replace(/['"]/g, ''));
-            const [path, constant] = [plain(name).replaceAll(' ', '%20'), plain(value).toLowerCase()];
-            return {name: path, relation, value: constant, text: path + relation + constant, needsNull: sign == 'IS'};
-        },
-    );
-    const options = clauses.filter((clause) => !/[<=>]/.test(clause));
+    const conditions = [...clauses.filter(isCondition), ...(sql?.split(/ AND | OR /) ?? [])].map((text) => {
+        const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
+        const relation = {'<>': '!=', 'IS NOT': '!=', IS: '='}[sign] ?? sign;
+        const plain = (text) => decodeURIComponent(text.replace(/['"]/g, ''));
+        const [path, constant] = [plain(name).replaceAll(' ', '%20'), plain(value).toLowerCase()];
+        return {name: path, relation, value: constant, text: path + relation + constant, needsNull: sign == 'IS'};
+    });
+    const options = clauses.filter((clause) => !isCondition(clause));
     const has = (word) => options.some((option) => option.startsWith(word));
     return {
         options,
@@ -907,7 +956,12 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
     const confirmed = click(menu, item.name, {...changes, scope, per});
     assert.strictEqual(textOf(confirmed.proposals[0]), textOf(proposals[0]), 'the preview has another subscription');
     const shown = (isAny ? anyPath(menu.field) : menu.field?.path) + comparisonOf(relation, value.toLowerCase());
-    const hasShown = ({filter}) => read(filter).conditions.some(({text}) => text == shown);
+    const selected = (filter) =>
+        item.selects && isTyped ? read(filter).options.filter((option) => /^where:(?!sql:EXISTS)/.test(option)) : [];
+    const hasShown = ({filter}) =>
+        [filter, ...selected(filter).map((option) => option.slice('where:'.length))].some((text) =>
+            read(text).conditions.some(({text}) => text == shown),
+        );
     const getter = read(proposals[0].filter).options.find((option) => option.startsWith('get:'));
     const isImpossible = getter == 'get:' + shown.replace(/=null$/, '');
     if (lit.includes('if') || (isTyped && value != '' && !isImpossible))
@@ -1014,7 +1068,7 @@ function checkControls(menu, item, changes, before) {
 }
 
 const ITEMS_AND_ANSWERS =
-    'condition once ends remind lasted finished while changed ignore quick waits unless cooldown every mean get only like below all quiet ' +
+    'condition once ends remind lasted finished while where changed ignore quick waits unless cooldown every mean get only like below all quiet ' +
     'new add both or replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {
@@ -1070,7 +1124,8 @@ function clickAtRandom() {
             if (!why) checkUnasked(present, next, menu.field, item, changes);
             if (next.name == 'new')
                 assert(read(next.filter).conditions.length <= 1, 'a new filter has an old condition');
-            checkEditing(next, place, item);
+            /* The next click on "like this one" means the message's own value again. */
+            if (!(item.selects && boxesOf(menu, item, changes).isTyped)) checkEditing(next, place, item);
         } catch (error) {
             throw new Error(
                 `${textOf(present)}, ${place}, ${item.name} ${JSON.stringify(changes)} gives ${next && textOf(next)}`,

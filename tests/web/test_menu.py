@@ -7,13 +7,16 @@ import struct
 import mqtt
 import pytest
 from broker import CONTROL, Client
+from connection import Connection
 from page import (
     await_counts,
     await_in_view,
     browser,
+    check_accessibility,
     has_value,
     open_page,
     open_snippets,
+    save_picture,
     says,
     snippet,
     start,
@@ -62,6 +65,101 @@ def test_a_sparkplug_alarm_sees_births_and_arrives_as_json() -> None:
     says('#uses', 'Payloads arrive as the original bytes')
     user.click('#uses a')
     has_value('#filter', 'get:.&.metrics.Temp>80')
+
+
+def reading(temperature: float | None, quality: int) -> bytes:
+    value = b'\x38\x01' if temperature is None else b'\x65' + struct.pack('<f', temperature)
+    code = bytes([quality & 127 | 128, quality >> 7])
+    metric = b'\x10\x01\x4a\x10\x0a\x07Quality\x12\x05\x08\x03\x18' + code + value
+    return mqtt.publication('spBv1.0/plant/NDATA/gw1', bytes([0x12, len(metric)]) + metric, (), False, 0, 0)
+
+
+def alarm_states(client: Client) -> list[bytes]:
+    client.wait(1)
+    return [message.properties[b'alarm_state'] for message in client.take(set())]
+
+
+def test_a_null_sparkplug_metric_gets_an_alarm_on_its_quality() -> None:
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/formats\n', files=[('formats', SPARKPLUG)])
+    node, pager, user = Client(broker), Client(broker), Mouse()
+    without_temp = mqtt.publication('spBv1.0/plant/NDATA/gw1', b'\x12\x07\x0a\x01V\x20\x03\x50\x05', (), False, 0, 0)
+    node.ping(birth(20))
+    open_page(broker.address, as_tree=True)
+    await_counts()
+    node.ping(data(21) + reading(None, 0))
+    user.value('.metrics.Temp=null', 'Temp: null')
+    assert 'is null' not in browser.text('#relations')
+    user.click('#resolves')
+    browser.point_at('document.querySelector("[data-choice=quality] button")')
+    save_picture('menu-quality')
+    user.choose('quality')
+    pager.subscribe(user.copy())
+    for published, wanted in [
+        (data(21) + without_temp + reading(22, 216) + without_temp + birth(20), []),
+        (reading(None, 0) + without_temp + reading(None, 0) + without_temp, [b'firing']),
+        (data(21), [b'resolved']),
+        (reading(21, 500), [b'firing']),
+        (reading(21, 216), [b'resolved']),
+    ]:
+        node.ping(published)
+        assert alarm_states(pager) == wanted
+
+
+def gateway(**fields: object) -> tuple[str, str]:
+    return 'gateway', json.dumps(fields)
+
+
+def test_an_alarm_on_null_ignores_the_messages_without_its_field() -> None:
+    number, null, battery = gateway(t=21), gateway(t=None), gateway(battery=80)
+    open_house([number, battery, null])
+    user = Mouse()
+    user.value('gateway', 't: null')
+    user.choose('once')
+    says('#parts', 'only look at messages in which .t is present')
+    check_steps(start(), user.copy(), [([number, battery, number, battery], 0, []), ([null, battery, null], 0, [null])])
+
+
+@pytest.mark.parametrize('width', [1366, 390])
+def test_an_alarm_for_one_of_several_sensors_on_a_topic(width: int) -> None:
+    hot, cool = (gateway(type='temp', value=value) for value in (35, 20))
+    damp, dry = (gateway(type='hum', value=value) for value in (80, 10))
+    messages = [cool, damp, hot, dry, gateway(battery=80), hot, damp, cool]
+    broker = open_house(messages)
+    browser.look(width, 800)
+    user = Mouse()
+    user.value('gateway', 'value: 20')
+    user.click('[name=relation][value=">"]')
+    user.type('#threshold', '30')
+    user.click('#resolves')
+    user.choose('once')
+    says('#delivered', '2 would start an alarm, and 2 would end one')
+    user.row('#payload', 'temp')
+    browser.point_at('document.querySelector("[data-choice=where] button")')
+    says('[data-choice=where]', 'Only look at messages like this one')
+    save_picture(f'menu-where-{width}')
+    user.choose('where')
+    says('#parts', 'only look at messages in which .type is temp')
+    says('#delivered', '1 would start an alarm, and 1 would end one. where: ignores 4 of them.')
+    browser.click('#as-list')
+    browser.wait('all("#messages .sign > :first-child").map(({textContent}) => textContent).join("") == "▼∅–∅∅▲∅–"')
+    user.row('#messages', '.battery')
+    says('#verdict', '∅ ignored')
+    assert browser.run('return $("unknown").hidden && document.documentElement.scrollWidth <= innerWidth')
+    user.row('#messages', '35')
+    browser.wait('all("#plot [data-state=ignored]").length == 3')
+    save_picture(f'preview-where-{width}')
+    check_accessibility()
+
+    pager = Connection(broker.port, 'pager', '')
+    pager.subscribe(user.copy())
+    user.row('#messages', 'hum')
+    browser.type('#client', 'pager')
+    says('#client-verdict', '– held back')
+    says('#tried', 'where: does not select this message')
+    Client(broker).publish(messages)
+    Client(broker).wait(1)
+    pager.ping()
+    assert [(message.topic, message.payload.decode()) for message in pager.take(set())] == [hot, cool]
 
 
 @pytest.mark.parametrize(

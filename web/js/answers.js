@@ -67,7 +67,7 @@ function proposalOf(menu, item, boxes, shown, answer) {
     const topics = item.topic ?? (optionIn(answer.filter, REMEMBERS) ? withBirths(scope) : scope);
     const per = boxes.per ?? (isNew ? proposedPer(menu) : shown || (answer.name == 'both' ? perOf(menu.filter) : ''));
     const {filter: chosen} = item.choice ? forSparkplug(answer, menu.message) : answer;
-    const filter = withPer(withResolve(chosen, boxes.resolves), per);
+    const filter = withPer(withResolve(item.compares ? withoutOmissions(chosen, menu) : chosen, boxes.resolves), per);
     const label = per != shown && perOf(filter) ? `${answer.label}, for each ${plainText(per)}` : answer.label;
     return {...answer, label, topic: withTopic(menu.topic, topics), filter};
 }
@@ -205,7 +205,7 @@ function proposalsFor(menu, item, boxes) {
     const condition = typedCondition(menu, item, boxes);
     /** @type {Question} */
     const question = choice
-        ? withoutImpossible(questionFor(menu.filter, choice), menu, choice)
+        ? withSelectorAnswer(withoutImpossible(questionFor(menu.filter, choice), menu, choice), menu, choice)
         : {why: '', answers: [{name: 'add', label: '', filter: menu.filter}]};
     const fresh = choice && newFilterFor(choice);
     const askAbout = (/** @type {Question} */ asked) =>

@@ -84,11 +84,13 @@ function constantOf(field, row, boxes) {
  * @param {Boxes} boxes
  * @returns {Condition | undefined}
  */
-function conditionOf({field, comparison}, boxes) {
+function conditionOf({field, comparison, message}, boxes) {
     if (!field || !comparison) return undefined;
     const relation = boxes.relation == IS_NULL ? '=' : boxes.relation;
     const {value, json} = constantOf(field, comparison, boxes);
     const compared = {...comparedField(field, comparison, boxes.isAny), value, json};
+    if (isSparkplug(message) && compared.json == 'null')
+        throw new BadBox('value', 'Sparkplug sends only changes, and a missing metric would count as null.');
     if (boxes.isAny && compared.json == 'null')
         throw new BadBox('value', 'A filter cannot compare any element with null. Choose "this element".');
     if (!clauseFor(compared, relation) && !comparisonFor(compared, relation))
@@ -182,6 +184,8 @@ function amountOf({name, box}, {amounts}, condition) {
 function choiceOf(menu, item, boxes) {
     const condition = item.compares ? conditionOf(menu, boxes) : undefined;
     const choice = item.choice?.(amountOf(item, boxes, condition));
+    const selected = item.selects && boxes.isTyped && conditionOf(menu, boxes);
+    if (selected) return {...choice, options: [typedSelector(menu.filter, selected)]};
     const {changed, kept} = editedItems(menu, item, boxes);
     const filled = changed.filter(({name}) => name != 'ends' || boxes.amounts[name].trim() != '');
     const optionsOf = (/** @type {Item} */ other) => other.choice?.(amountOf(other, boxes, condition)).options ?? [];
@@ -197,7 +201,7 @@ function choiceOf(menu, item, boxes) {
  * @param {Item} item
  * @param {Boxes} boxes
  */
-function typedCondition(menu, {compares}, boxes) {
+function typedCondition(menu, {compares, selects}, boxes) {
     const hasValue = boxes.value.trim() != '' || menu.field?.json == '""' || boxes.relation == IS_NULL;
-    return !compares && boxes.isTyped && hasValue ? conditionOf(menu, boxes) : undefined;
+    return !compares && !selects && boxes.isTyped && hasValue ? conditionOf(menu, boxes) : undefined;
 }

@@ -36,6 +36,7 @@ const OPTIONS = {
     'spike:': ['drop a single jump, as in spike:.temperature:5', 'drop single jumps of …'],
     'unless:': ['at once if one of these fields is set', 'always deliver …'],
     'unless:changed:': ['at once if one of these fields has changed', 'changes of … at once'],
+    'where:': ['look only at these messages, as in where:.type=temp', 'only look at messages in which …'],
     while: ['silent: watches only while the condition is true', 'only while'],
 };
 const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|spike|unless):/;
@@ -44,6 +45,9 @@ const WHOLE_JSON = 'get:.';
 const ALARM = /^(becomes|silent)/;
 const RESOLVE = /^resolve$/;
 const TIMED_ALARM = /^(becomes|silent):/;
+const SELECTOR = /^where:/i;
+/* Each selector of a filter. It ends at the next &, which in SQL must be outside a string. */
+const SELECTORS = /(?<=(?:^|&)\s*)where:\s*(?:sql:(?:'[^']*'?|"[^"]*"?|[^&'"])*|[^&]*)/gi;
 
 /** @type {Record<string, string>} */
 const UNITS = {s: 'second', m: 'minute', h: 'hour', d: 'day'};
@@ -66,7 +70,7 @@ const kindOf = (option) => option.replace(/^(unless:changed|[^:]*):.*/s, '$1:').
 const argumentOf = (option) => option.replace(/^(unless:changed:|[^:]*:?)/, '');
 
 /** @param {string} clause */
-const isOption = (clause) => !/[=<>]/.test(clause) && Object.hasOwn(OPTIONS, kindOf(clause));
+const isOption = (clause) => SELECTOR.test(clause) || (!/[=<>]/.test(clause) && Object.hasOwn(OPTIONS, kindOf(clause)));
 
 /** @param {string} text */
 const masked = (text) => '_'.repeat(text.length);
@@ -74,11 +78,14 @@ const masked = (text) => '_'.repeat(text.length);
 /** @param {string} expression of SQL */
 const withoutStrings = (expression) => expression.replace(/'[^']*'|"[^"]*"/g, masked);
 
+/** A selector is the only option that can have an operator or an &. @param {string} filter */
+const withoutSelectors = (filter) => filter.replace(SELECTORS, masked);
+
 /** The conditions that AND joins. An expression that is not so simple stays whole. @param {string} expression of SQL */
 function conjunctsOf(expression) {
     const bare = withoutStrings(expression)
         .replace(/\([^()]*\sOR\s[^()]*\)/gi, masked)
-        .replace(/\bANY\s*\([^()]*\)/gi, masked);
+        .replace(/\b(ANY|EXISTS)\s*\([^()]*\)/gi, masked);
     if (/\s(OR|BETWEEN)\s|[()]/i.test(bare)) return [expression];
     const joints = [...bare.matchAll(/\sAND(?=\s|$)/gi)].map(({index = 0}) => index);
     return [-4, ...joints].map((joint, i) => expression.slice(joint + 4, joints[i]));
@@ -97,9 +104,13 @@ function insideAny(condition) {
  * @returns {Parts & {expression: string}}
  */
 function partsOf(filter) {
-    const [, head = filter, prefix = '', expression = ''] = /^([^=<>]*?)(?:^|&)\s*(sql|tag):(.*)$/is.exec(filter) ?? [];
+    const bare = withoutSelectors(filter);
+    const [start = bare, head = bare, prefix = ''] = /^([^=<>]*?)(?:^|&)\s*(sql|tag):/i.exec(bare) ?? [];
+    const expression = filter.slice(start.length);
     const present = (/** @type {string[]} */ texts) => texts.map((text) => text.trim()).filter(Boolean);
-    const clauses = present(head.split('&'));
+    const clauses = present(
+        [...head.matchAll(/[^&]+/g)].map(({0: {length}, index = 0}) => filter.slice(index, index + length)),
+    );
     const dialect = prefix.toLowerCase();
     const others = clauses.filter((clause) => !isOption(clause)).map((clause) => clause.replace(/^kv:/, ''));
     const conditions = present([...others, ...(dialect == 'sql' ? conjunctsOf(expression) : [expression])]);
@@ -128,6 +139,15 @@ function outsideParentheses(expression) {
  * @param {RegExp} pattern
  */
 const optionIn = (filter, pattern) => partsOf(filter).options.find((option) => pattern.test(option));
+
+/** What a selector asks of a message. @param {string} selector */
+const partsOfSelector = (selector) => partsOf(argumentOf(selector));
+
+/** The comparison of a selector that has just one. @param {string} option */
+function comparisonOfSelector(option) {
+    const {conditions, dialect} = partsOfSelector(option);
+    return SELECTOR.test(option) && conditions.length == 1 ? comparisonIn(conditions[0], dialect) : undefined;
+}
 
 /** With `partial`, devices send their fields in separate messages, so a missing one is no fault. @param {string} filter */
 const expectsMissing = (filter) => Boolean(optionIn(filter, /^partial/));
@@ -170,6 +190,15 @@ function endOfAlarm({options, conditions, dialect}) {
     return isAlarm && isThreshold(relation) && !name.includes('[*]') && isFinite(end) ? rounded(end) : '';
 }
 
+/** @param {string} selector */
+function selectorInWords(selector) {
+    const parts = partsOfSelector(selector);
+    const words = parts.conditions.map((text) =>
+        inWords(text, parts).replace(/^(\S+) IS NOT NULL$/i, '$1 has a value'),
+    );
+    return OPTIONS['where:'][1].replace('…', () => words.join(' and '));
+}
+
 /**
  * An option or a condition in plain words.
  * @param {string} part
@@ -178,6 +207,9 @@ function endOfAlarm({options, conditions, dialect}) {
  */
 function inWords(part, parts) {
     const {options, dialect} = parts;
+    if (SELECTOR.test(part)) return selectorInWords(part);
+    const [, present] = (dialect == 'sql' && /^EXISTS\s*\(([^()]*)\)$/i.exec(part)) || [];
+    if (present) return `${present.trim()} is present`;
     const inside = dialect == 'sql' && insideAny(part);
     if (inside) return 'in the same element, ' + inside.map((condition) => inWords(condition, parts)).join(' and ');
     const alternatives = dialect == 'sql' ? part.replace(/^\((.*)\)$/s, '$1').split(' OR ') : [];
@@ -337,7 +369,13 @@ function clauseFor(field, relation) {
 }
 
 /**
- * The same in SQL; '' if a subscription cannot have its characters.
+ * Whether a subscription can have this SQL as it is. The plugin would take %23, %2B and %25 for escapes.
+ * @param {string} text
+ */
+const fitsInSql = (text) => !/\p{C}|%2[3b5]/iu.test(text);
+
+/**
+ * Like clauseFor, in SQL; '' if a subscription cannot have its characters.
  * @param {Field} field
  * @param {Relation} relation
  */
@@ -345,12 +383,12 @@ function comparisonFor(field, relation) {
     const {sql, value, json} = field;
     const [sign, not] = relation == '!=' ? ['<>', 'NOT '] : [relation, ''];
     const [beginning = ''] = /^[^\p{C}%]{1,30}/u.exec(value) ?? [];
-    if (/\p{C}|^""$|%2[3b5]/iu.test(sql)) return '';
+    if (!fitsInSql(sql) || sql == '""') return '';
     if (json == 'null') return `${sql} IS ${not}NULL`;
     if (/^(true|false)$/.test(String(json)) && /^(true|false)$/.test(value))
         return `${sql} ${sign} ${value.toUpperCase()}`;
     if (Math.abs(numberIn(field)) <= Number.MAX_SAFE_INTEGER) return `${sql} ${sign} ${value.trim()}`;
     if (isThreshold(relation)) return '';
-    if (value.length <= MAX_COMPARED_LENGTH && !/\p{C}|%2[3b5]/iu.test(value)) return `${sql} ${sign} ${inSql(value)}`;
+    if (value.length <= MAX_COMPARED_LENGTH && fitsInSql(value)) return `${sql} ${sign} ${inSql(value)}`;
     return beginning && `${not}${sql} STARTSWITH ${inSql(beginning)}`;
 }

@@ -310,6 +310,7 @@ function messageRow(message, name, depth) {
         make('span.code.content', ...content),
     );
     if (fate?.unknown) button.classList.add('unknown');
+    if (fate?.ignored) button.classList.add('is-ignored');
     if (isTree && fate?.ofTopic && input('filter').value.trim()) button.append(...talliesOf(fate.ofTopic));
     return rowOf(
         depth,

@@ -100,6 +100,7 @@ function showPlot() {
     if (input('plot-field').value != field.path) input('plot-field').value = field.path;
     show($('plot-result'), statistic ? `◆ ${kindOf(statistic).slice(0, -1)}` : '');
     $('plot-card').classList.toggle('has-alarms', optionIn(filter, RESOLVE) !== undefined);
+    $('plot-ignored').hidden = !optionIn(filter, SELECTOR);
     $('plot-caveat').hidden = !optionIn(filter, TIMED_THROTTLE);
     show($('plot'), ...drawPlot(points, statistic ? resultsOf(points, field) : [], thresholdsOf(filter, field)));
 }
@@ -186,7 +187,13 @@ function drawPlot(points, results, thresholds) {
         ]),
         make('svg:text', {x: MARGIN.left, y: clientHeight - 3}, clockOf(x.min)),
         make('svg:text', {x: right, y: clientHeight - 3, 'text-anchor': 'end'}, clockOf(x.max)),
-        make('svg:path.raw', lineThrough(points, place)),
+        make(
+            'svg:path.raw',
+            lineThrough(
+                points.filter(({message}) => !replay?.fates.get(message)?.ignored),
+                place,
+            ),
+        ),
         make('svg:path.results', lineThrough(results, place)),
         ...thresholds.map(({value}) => make('svg:line.threshold', across(Number(value)))),
         ...points.map((point) => {
@@ -197,7 +204,7 @@ function drawPlot(points, results, thresholds) {
                 cx: x.at(point.time),
                 cy: y.at(point.value),
                 r: state == 'held back' ? 2.5 : 4,
-                'data-state': state,
+                'data-state': fate?.ignored ? 'ignored' : state,
             });
             return mark(point, wordsFor(fate, point.message).text, shape);
         }),

@@ -62,7 +62,7 @@ function mixingCaution({message, identifiers}, filter) {
     const isUsersOwn =
         per != '' && !chosen && (per.includes('$') || presenceOf(per.split(','), message).missing.length == 0);
     if (!optionIn(filter, REMEMBERS) || isUsersOwn) return '';
-    const mixed = identifiers.find((other) => mayMix(message, chosen, other));
+    const mixed = identifiers.find((other) => mayMix(message, chosen, other) && !isSelectedBy(filter, other));
     if (!mixed) return '';
     const mayBeRight = chosen?.isProposed && (chosen.kind == 'name' || isNestedChannel(mixed));
     return mixed.isProposed && !mayBeRight
@@ -126,6 +126,7 @@ function cautionFor(menu, item, {topic, filter}) {
         field &&
             item.compares &&
             filter.includes(`${field.sql} IS NULL`) &&
+            !filter.includes(presenceSelector(field)) &&
             `A message without ${plainText(field.path)} counts as null too.`,
         ...(mayBeNull ? nullCautions(compared, filter) : []),
         excluded && 'With "is not", no element may have this value.',
@@ -186,6 +187,7 @@ function previewFor(menu, item, boxes) {
     if (item.choice) lit.push('scope');
     if (proposals.some(({filter}) => optionIn(filter, REMEMBERS))) lit.push('per');
     if (proposals.some(({filter}) => optionIn(filter, ALARM))) lit.push('resolve');
-    if (item.compares || first.hasIf || hasComparison(menu, boxes, first.filter)) lit.push('if');
+    if (item.compares || (item.selects && boxes.isTyped) || first.hasIf || hasComparison(menu, boxes, first.filter))
+        lit.push('if');
     return {outcome, scope: boxes.scope ?? withoutGroup(first.topic), per, lit, caution: cautionFor(menu, item, first)};
 }

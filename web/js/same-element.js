@@ -88,7 +88,7 @@ function clauseInSql(clause) {
     if (name == '$payload' && isSeenInQuotes(text)) constant = inSql(JSON.stringify(text));
     if (isThreshold(relation) || /^\$(qos|payload_bytes|retain)$/.test(name)) constant = text;
     const comparison = `${keyInSql(name)} ${relation.replace('!=', '<>')} ${constant}`;
-    return relation && !/\p{C}|%2[3b5]/iu.test(comparison) ? comparison : '';
+    return relation && fitsInSql(comparison) ? comparison : '';
 }
 
 /** `.v!=5` holds for a word, but `.v <> 5` of SQL does not. @param {string} clause */

@@ -10,6 +10,29 @@ const REPORT_LEVEL = /(?<=(?:^|\/)spBv1\.0\/[^/]*\/)[ND](?:BIRTH|DATA)(?=\/)/;
 /** A topic filter that covers births and data together. Others stay as they are. @param {string} topicFilter */
 const withBirths = (topicFilter) => topicFilter.replace(REPORT_LEVEL, '+');
 
+/** @param {Message} message */
+const isSparkplug = ({topic, decoded}) => decoded !== undefined && /(^|\/)spBv1\.0\//.test(topic);
+
+/**
+ * The alarm for a broken sensor. It takes the place of "is null", which each message without the metric would satisfy.
+ * @param {Field} field
+ * @param {Message} message
+ * @returns {Item[]}
+ */
+function qualityItems({sql}, message) {
+    const [, name] = /^\.(?:metrics|quality)(\.(?:\w+|(?:"[^"]*")+))$/.exec(sql) ?? [];
+    if (!name || !isSparkplug(message) || !fitsInSql(name)) return [];
+    return [
+        {
+            name: 'quality',
+            heading: HEADINGS.alarm,
+            label: 'Warn when its quality is bad',
+            hint: 'One message when the sensor fails. The alarm ends with the next good reading of this metric.',
+            choice: () => ({options: ['becomes'], sql: `.quality${name} NOT BETWEEN 192 AND 255`}),
+        },
+    ];
+}
+
 /**
  * Whether a filter would lose updates without `partial`, because a message has only the metrics that have changed.
  * @param {string} filter
@@ -27,8 +50,8 @@ function needsPartial(filter) {
  * @param {Message} message
  * @returns {Answer}
  */
-function forSparkplug(answer, {topic, decoded}) {
-    if (decoded === undefined || !/(^|\/)spBv1\.0\//.test(topic)) return answer;
+function forSparkplug(answer, message) {
+    if (!isSparkplug(message)) return answer;
     const parts = partsOf(answer.filter);
     const added = [
         ...(needsPartial(answer.filter) && !expectsMissing(answer.filter) ? ['partial'] : []),

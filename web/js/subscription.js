@@ -31,10 +31,14 @@ const escapeFilter = (filter) => [...withoutControls(filter)].map((c) => (c == '
  */
 function escapePrefix(filter) {
     const characters = [...filter];
-    const sqlAt = [...filter.replace(/(^|&)\s*sql:.*/is, '')].length;
+    const blank = (/** @type {string} */ text) => ' '.repeat([...text].length);
+    const withoutSql = filter
+        .replace(SELECTORS, (selector) => (partsOfSelector(selector).dialect ? blank(selector) : selector))
+        .replace(/(^|&)\s*sql:.*/is, blank);
+    const outsideSql = [...withoutSql];
     return escapeFilter(filter).map((piece, i) => {
         /* In SQL, a typed %2F is not an escape, so it must not become a slash. */
-        const looksLikeSlash = i >= sqlAt && /^%2f$/i.test(characters.slice(i, i + 3).join(''));
+        const looksLikeSlash = outsideSql[i] == ' ' && /^%2f$/i.test(characters.slice(i, i + 3).join(''));
         return looksLikeSlash ? '%25' : piece.replace('/', '%2F');
     });
 }
@@ -115,7 +119,12 @@ const withoutGroup = (topicFilter) => topicFilter.slice(groupOf(topicFilter).len
 const isShared = (topicFilter) => topicFilter != withoutGroup(topicFilter);
 
 /** A canonical filter as people write it: kv: is not needed. @param {string} expression */
-const readableFilter = (expression) => expression.replace(/^((?:(?!sql:|tag:)[^&=<>]*&)*)kv:/, '$1');
+function readableFilter(expression) {
+    const [, options] = /^((?:(?!sql:|tag:)[^&=<>]*&)*)kv:/.exec(withoutSelectors(expression)) ?? [];
+    return options === undefined
+        ? expression
+        : expression.slice(0, options.length) + expression.slice(options.length + 'kv:'.length);
+}
 
 /**
  * A link that tries a filter.

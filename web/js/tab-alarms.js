@@ -137,7 +137,7 @@ function alarmCells({topic, per = {}, subscription, expression, prefix, clientid
     return [
         make('td.code.device', make('b', ...breakable(device)), ...values),
         make('td.code', make('a', {href: addressOfListed(listed)}, ...breakableText(writtenSubscription(listed)))),
-        alarmClientCell(listed, clientid, offline),
+        alarmClientCell(isTopicFilter(topic) ? {...listed, topic} : listed, clientid, offline) /* for this device */,
     ];
 }
 
