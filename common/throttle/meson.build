@@ -11,6 +11,7 @@ throttle_sources = files(
     'evidence.c',
     'filter_cache.c',
     'inherit.c',
+    'levels.c',
     'lists.c',
     'merge.c',
     'names.c',

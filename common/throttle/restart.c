@@ -4,10 +4,10 @@
 #include "common/throttle/alarm_memory.h"
 #include "common/throttle/carrier.h"
 #include "common/throttle/evidence.h"
+#include "common/throttle/levels.h"
 #include "common/throttle/lists.h"
 #include "common/throttle/pace.h"
 #include "common/throttle/results.h"
-#include "common/throttle/silent.h"
 #include "common/throttle/state.h"
 
 const void *throttle_deferred(const struct throttle *throttle, uint64_t key) {
@@ -75,7 +75,7 @@ enum throttle_outcome throttle_restore(struct throttle *throttle, struct throttl
     if (delivery->every_s == 0 && (whole_s == 0 || !has_key)) {
         return THROTTLE_NOT_DEFERRABLE;
     }
-    if (silent_ignores(throttle, message)) {
+    if (levels_ignore(throttle, message)) {
         /* Earlier versions have saved watchdogs for such messages. Drop these without an error. */
         return THROTTLE_OK;
     }

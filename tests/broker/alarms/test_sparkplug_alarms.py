@@ -4,7 +4,7 @@
 import pytest
 from incidents import Site
 from proto_wire import f
-from sparkplug_wire import FORMATS, GOOD, metric, payload
+from sparkplug_wire import FORMATS, payload
 
 ALL = 'spBv1.0/plant/%23?'
 HOT = '.metrics.T>80'
@@ -20,14 +20,13 @@ def encode(reading):
     if '.' in name:
         template, member = reading.split('.')
         return f(2, f(1, template.encode()) + f(4, 19) + f(18, encode(member)))
-    null = f(7, 1) if value == 'null' else b''
-    encoded = metric(ord(name), 0 if null else int(value), name, int(code or GOOD))
-    return f(2, encoded[2:] + null)
+    quality = f(9, f(1, b'Quality') + f(2, f(1, 3) + f(3, int(code)))) if code else b''
+    return f(2, f(1, name.encode()) + f(4, 3) + quality + (f(7, 1) if value == 'null' else f(10, int(value))))
 
 
 class Plant(Site):
-    def __init__(self, *subscriptions):
-        super().__init__(*subscriptions, config={'formats': FORMATS})
+    def __init__(self, *subscriptions, **options):
+        super().__init__(*subscriptions, **options, config={'formats': FORMATS})
 
     def send(self, readings, verb='DDATA'):
         self.publisher.publish(f'spBv1.0/plant/{verb}/n/d', payload(map(encode, readings.split(','))))
@@ -122,3 +121,46 @@ def test_an_end_without_the_metric_of_get_is_null():
     plant.send('T=91,S=2')
     plant.send('S=0')
     assert [message.payload for message in plant.messages()] == [b'91', b'null']
+
+
+# ---- commands ----
+
+
+@pytest.mark.parametrize(
+    'expression, story',
+    [
+        (f'becomes&resolve&{HOT}', 'DCMD:T=95 T=91+ DCMD:T=5 T=20-'),
+        (f'becomes:10s&{HOT}', 'DCMD:T=95 wait'),
+        (f'becomes&resolve&per:$topic[3]&{HOT}', 'DCMD:T=95 T=91+ DCMD:T=5 DCMD:T=95 T=92 restart DCMD:T=5 T=20-'),
+        (f'becomes&partial&per:$topic[3]&{HOT}&.metrics.S>0', 'T=91,S=0 DCMD:S=5 S=5+'),
+        (f'becomes&$topic[3]=n&{HOT}', 'DCMD:T=95+'),
+        (f'becomes&where:$topic[3]=n&{HOT}', 'DCMD:T=95+'),
+        ("becomes&sql:$topic LIKE 'sp%25' AND .metrics.T > 80", 'DCMD:T=95+'),
+        ("becomes&sql:LOWER($topic) LIKE '%25cmd%25' AND .metrics.T > 80", 'DCMD:T=95+'),
+    ],
+)
+def test_a_command_is_no_reading_unless_the_filter_reads_the_topic(expression, story):
+    check(expression, story)
+
+
+def test_an_alarm_that_names_the_level_audits_commands():
+    plant = Plant(f'spBv1.0/plant/DCMD/%23?becomes&resolve&{HOT}')
+    assert plant.play('DCMD:T=95 DCMD:T=5') == 'DCMD:T=95+ DCMD:T=5-'
+    assert 'ignored' not in plant.log()
+
+
+def test_a_command_still_ends_an_incident_that_a_command_has_opened():
+    plant = Plant(ALL + f'becomes&resolve&$topic[3]=n&{HOT}')
+    assert plant.play('DCMD:T=95') == 'DCMD:T=95+'
+    plant.pager.subscribe(ALL + f'becomes&resolve&{HOT}')
+    plant.messages()
+    assert plant.play('DCMD:T=5 DCMD:T=95') == 'DCMD:T=5- DCMD:T=95'
+
+
+@pytest.mark.parametrize('lines', ['', 'plugin_opt_notes none\n'])
+def test_the_log_says_once_that_a_command_would_have_raised_the_alarm(lines):
+    plant = Plant(ALL + f'becomes&get:.&{HOT}', lines=lines)
+    plant.play('T=91 DCMD:T=5 wait')
+    assert 'ignored a Sparkplug command' not in plant.log()
+    plant.play('DCMD:T=95 wait DCMD:T=5 DCMD:T=96 wait')
+    assert plant.log().count('ignored a Sparkplug command') == 1
