@@ -21,7 +21,7 @@ struct field {
 
 struct sf_metrics {
     bool compares_values; /* the condition reads a field below .metrics */
-    size_t n;
+    size_t n, room;
     struct field fields[]; /* sorted by slot */
 };
 
@@ -88,6 +88,7 @@ static bool add_fields(struct sf_delivery *delivery, struct sf_fields *fields, s
         if (delivery->metrics == NULL || !acquire_parts(fields, &field)) {
             return false;
         }
+        delivery->metrics->room = room;
         delivery->metrics->fields[delivery->metrics->n++] = field;
     }
     return true;
@@ -128,6 +129,11 @@ bool sf_metrics_compile(struct sf_delivery *delivery, struct sf_fields *fields) 
         qsort(delivery->metrics->fields, delivery->metrics->n, sizeof(struct field), compare_slots);
     }
     return true;
+}
+
+size_t sf_metrics_bytes(const struct sf_delivery *delivery) {
+    const struct sf_metrics *metrics = delivery->metrics;
+    return metrics == NULL ? 0 : sizeof *metrics + metrics->room * sizeof *metrics->fields;
 }
 
 bool sf_metrics_free(struct sf_delivery *delivery, struct sf_fields *fields) {

@@ -10,6 +10,9 @@
  * out of memory. Call sf_metrics_free in both cases. */
 SF_MUST_CHECK bool sf_metrics_compile(struct sf_delivery *delivery, struct sf_fields *fields);
 
+/* The memory that delivery->metrics takes. */
+size_t sf_metrics_bytes(const struct sf_delivery *delivery);
+
 /* Returns true if a field has lost its slot. */
 bool sf_metrics_free(struct sf_delivery *delivery, struct sf_fields *fields);
 
