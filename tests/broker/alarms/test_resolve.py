@@ -25,6 +25,20 @@ def test_faults_within_one_packet_arrive_in_pairs():
     assert site.hear() == pairs(0, 20)
 
 
+def test_start_and_end_leave_before_the_broker_waits_for_another_packet():
+    """A quiet broker waits for 100 ms. The state file must have the line first."""
+    site = Site(HOT)
+    site.say(11, 5)
+    assert site.hear() == pairs(0, 1)
+    for payload, word in (b'{"t":11}', 'firing B'), (b'{"t":5}', 'recovered B'):
+        site.pager.publish('t/1', payload)
+        site.pager.ping()
+        assert [site.word(message) for message in site.pager.inbox] == [word]
+        state = (site.folder / 'subscription-filter.jsonl').read_text()
+        assert f'"id":"{site.ids[1]}","label":"{word.split()[0]}"' in state
+        site.hear()
+
+
 def test_publisher_cannot_forge_the_properties():
     site = Site(HOT)
     site.say(11, properties=[('alarm_state', 'resolved'), ('a', 'b'), ('alarm_id', 'x'), ('alarm_reason', 'z')] * 2)

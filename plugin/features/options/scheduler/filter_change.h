@@ -18,14 +18,16 @@
  *     has no options with state    stays only to send its alarms. It keeps the old filter, and gets no more messages
  *     has other options            likewise, as the `predecessor` of a new schedule
  *
- * In the last two cases a restart loses the alarms that still wait (tests/rare-cases.md).
+ * In the last two cases a restart no longer has the old filter, and uses one that raises nothing
+ * (scheduler_get_for_alarms).
  *
  * A member of a share group moves to the group of its new filter, the *successor*. That gets a copy of the timers, and
  * the old group keeps its own, because its other members may never follow. The alarms move when the old group ends, or
  * has nobody online. They move back in the same way, because the rollout may be given up.
  *
  * A new prefix is a second subscription, which the client may want beside the first. Only the UNSUBSCRIBE of the old
- * prefix shows that it was an edit, so timers and alarms move then.
+ * prefix shows that it was an edit, so timers and alarms move then. A new prefix of another kind gets only the starts and
+ * ends of `resolve`: it may have no alarms at all, and yet the incidents must end.
  */
 #ifndef PLUGIN_FILTER_CHANGE_H
 #define PLUGIN_FILTER_CHANGE_H
@@ -44,8 +46,9 @@ void filter_change_of_member(const struct subscription *leaving, struct subscrip
  * this when a member has connected, disconnected or left, and before the schedule ends. */
 void filter_change_check_deserted(struct schedule *schedule);
 
-/* Note that a subscription may replace a prefix. Call this at its SUBSCRIBE, unless the client had its filter already. */
-void filter_change_subscribed(struct scheduler *scheduler, struct subscription *subscription);
+/* Note that a subscription may replace a prefix. Call this at its SUBSCRIBE, unless the client had its delivery
+ * options already. `is_new_secondary` is as in struct subscribed. */
+void filter_change_subscribed(struct scheduler *scheduler, struct subscription *subscription, bool is_new_secondary);
 
 /* Give the timers and alarms of a subscription to those that have just been added on its topic filter. Call this at its
  * UNSUBSCRIBE. */

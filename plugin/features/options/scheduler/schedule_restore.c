@@ -79,6 +79,15 @@ static bool restore_labelled(struct schedule *schedule, struct throttle_message 
     return packed != NULL && ordering_due(schedule, &ticket, packed) != NULL;
 }
 
+/* After a crash, the next report decides about an alarm whose filter was edited. But the new filter may be of another kind,
+ * and never get a report that it can judge. So if it cannot judge the saved one, the alarm ends. false: out of memory. */
+static bool restore_active(struct schedule *schedule, struct throttle_message *message, struct saved_alarm saved) {
+    if (saved.is_edited && sf_judge(schedule->filter, message->content) == SF_UNKNOWN) {
+        saved.is_outdated = false;
+    }
+    return edits_restore_alarm(schedule, message, &saved);
+}
+
 /* Restore what only `resolve` and `while` write. */
 static enum restore_outcome restore_resolving(struct schedule *schedule, struct throttle_message *message,
                                               const struct saved_progress *progress) {
@@ -89,7 +98,7 @@ static enum restore_outcome restore_resolving(struct schedule *schedule, struct 
     if (progress->stage == SAVED_ROLLBACK) {
         is_restored = edits_restore_rollback(schedule, message, progress->alarm.is_edited);
     } else if (progress->stage == SAVED_ACTIVE) {
-        is_restored = edits_restore_alarm(schedule, message, &progress->alarm);
+        is_restored = restore_active(schedule, message, progress->alarm);
     } else {
         is_restored = restore_labelled(schedule, message, progress);
     }
@@ -123,7 +132,8 @@ static enum restore_outcome why_no_options(const struct subscription *subscripti
 enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subscription *subscription,
                                        struct sf_message *content, const struct mosquitto_evt_acl_check *check,
                                        uint64_t number, struct saved_progress progress) {
-    if (!subscription->remembers) {
+    const bool is_edited = progress.alarm.is_edited;
+    if (!subscription->remembers && !is_edited) {
         return why_no_options(subscription);
     }
     /* A topic that was apart may always have been hidden, so it must not join the readable ones. What was joined stays
@@ -132,7 +142,8 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
         acl_file_hides(mosquitto_client(subscription->session->id), check->topic)) {
         return RESTORE_OK;
     }
-    struct schedule *schedule = scheduler_get(scheduler, subscription);
+    struct schedule *schedule =
+        is_edited ? scheduler_get_for_alarms(scheduler, subscription) : scheduler_get(scheduler, subscription);
     if (schedule == NULL) {
         return RESTORE_NO_MEMORY;
     }

@@ -20,7 +20,7 @@
 struct saved_progress {
     enum { SAVED_NOT_DUE, SAVED_DUE, SAVED_MAY_BE_QUEUED, SAVED_SENT, SAVED_ACTIVE, SAVED_ROLLBACK } stage;
     enum alarm_label label;
-    struct saved_alarm alarm;       /* with a label, only its id counts. is_edited counts for a rollback too */
+    struct saved_alarm alarm;       /* with a label, only its id counts. is_edited counts for any line */
     bool is_never_handed;           /* it is an alarm that the broker has never had */
     bool is_event;                  /* a newer message must not replace it */
     bool has_ended;                 /* it is an alarm that was marked as ended (ended.h) */
@@ -31,8 +31,8 @@ struct saved_progress {
     struct throttle_saved deferral; /* if it is not due */
 };
 
-/* Whether only `resolve` or `while` can have written the line. It counts under any filter with alarms: a crash can come
- * before the state file has the lines of an edit, and the client still needs its ends then. */
+/* Whether only `resolve` or `while` can have written the line. It counts under any filter: a crash can come before the
+ * state file has the lines of an edit, and the client still needs its ends then. */
 static inline bool saved_progress_is_resolving(const struct saved_progress *progress) {
     return progress->label != LABEL_NONE || progress->stage == SAVED_ACTIVE || progress->stage == SAVED_ROLLBACK;
 }

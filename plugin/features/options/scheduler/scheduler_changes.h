@@ -22,6 +22,9 @@ void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subs
  * false undoes this, if the filter stays after all. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
 
+/* Whether the end of an unshared subscription's schedule could lose an alarm, or leave an incident open. */
+bool scheduler_owes_alarms(const struct subscription *subscription);
+
 /* ---- the broker's settings ---- */
 
 /* Find out whether the broker has upgrade_outgoing_qos, which changes the QoS of copies (outbox_qos). Call this at each
