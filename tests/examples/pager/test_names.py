@@ -145,3 +145,13 @@ def test_a_prefixed_wildcard_does_not_page_the_messages_of_the_check():
     broker.wait(3)
     broker.log.await_line("pagertest/done'", times=2)
     expect(pager.pages(1), ['pagertest/alarm [pagertest/alarm?silent:3s]'])
+
+
+def test_an_edited_prefix_that_reads_another_field_ends_its_incident():
+    old, new = (line.replace('becomes', 'becomes&resolve') for line in PREFIXES)
+    broker = Broker()
+    pager = start_pager(broker, old)
+    broker.report(1, '{"a":1}')
+    expect(pager.pages(1), [f'freezer/1 [{old}]'])
+    stop(pager)
+    start_pager(broker, new, unsubscribe=old).log.await_line('] edited')

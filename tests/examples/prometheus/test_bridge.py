@@ -351,7 +351,7 @@ def test_an_end_is_retried_at_a_member_after_its_repeats_are_over():
 def test_one_member_is_enough_for_more_alarms_than_the_window(fault):
     broker, first, second = Broker(), Alertmanager(), Alertmanager()
     first.process.send_signal(fault)
-    Bridge(broker, first.url, '--alertmanager', second.url, edit=(':5m', ''))
+    Bridge(broker, second.url, '--alertmanager', first.url, edit=(':5m', ''))
     broker.log.await_line('Sending SUBACK to alertmanager-')
     freezers = range(100, 210)
     broker.warm_up(*freezers)
