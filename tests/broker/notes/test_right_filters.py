@@ -103,6 +103,7 @@ def mixed_messages(expression):
     """Messages with all fields of the filter, among others, and among some in which these fields are null."""
     paths, properties = fields_of(expression)
     selected = dict(re.findall(r'\bwhere:(\.\w+)=([^&]+)', expression))
+    selected |= {path: int(low) for path, low in re.findall(r'\bwhere:sql:(\.\w+) BETWEEN (\S+)', expression)}
 
     def message(value):
         document = None
