@@ -458,7 +458,7 @@ def test_mqtt_js_gets_its_campaign_and_its_command_after_it_has_reconnected_by_i
     backend = Backend(kinds=[])
     relay = Relay(backend.broker.address)
     backend.offer(1, 1, 'm1')
-    options = '{' + manual.example('client-js-session').replace("'alarms'", "'d1'") + '}'
+    options = '{' + manual.example('client-js-session').replace("'my-app'", "'d1'") + '}'
     command = ['node', ROOT / 'tests/docs/fleet_device.js', str(relay.port), options, SYNC, FILTER, COMMANDS]
     environment = os.environ | {'NODE_PATH': str(MODULES)}
     device = subprocess.Popen(['timeout', str(PATIENCE_S), *command], env=environment, stdout=subprocess.PIPE)

@@ -228,10 +228,10 @@ static bool keeps_its_watchdog(const char *language, const char *interpreter,
     publish(sensor, "sensor/1/temperature", "last", 1, NULL);
     client_disconnect(sensor);
     restart(broker);
-    REQUIRE(broker_await_log(broker, "Sending CONNACK to alarms"), "it does not return");
+    REQUIRE(broker_await_log(broker, "Sending CONNACK to my-app"), "it does not return");
     broker_pass_time(broker, 61000);
     client_disconnect(client_open(broker, "sensor")); /* a TICK */
-    bool is_kept = broker_log_count(broker, "Sending PUBLISH to alarms") > 0;
+    bool is_kept = broker_log_count(broker, "Sending PUBLISH to my-app") > 0;
     CHECK(!is_kept || strcmp(program_read_line(program), "sensor/1/temperature last") == 0,
           "the alarm");
     CHECK(broker_log_count(broker, "does not save this session") == !is_kept, "the note");
@@ -240,12 +240,12 @@ static bool keeps_its_watchdog(const char *language, const char *interpreter,
 
 #define DOOR "becomes:1m&$payload=open"
 
-/* Two alarms wait for the client "alarms". Only the first has ended. */
+/* Two alarms wait for the client "my-app". Only the first has ended. */
 static struct broker *broker_with_late_alarms(void) {
     static const char *const reports[] = {"open", "closed", "open", "open"};
     struct broker *broker = broker_start(PLUGIN NO_STATE);
     configure_clients(broker);
-    struct client *reader = keep(broker, "alarms");
+    struct client *reader = keep(broker, "my-app");
     subscribe(reader, "sensor/+/temperature?" DOOR, 1);
     client_disconnect(reader);
     for (size_t i = 0; i < N_ROWS(reports); i++) {
@@ -277,7 +277,7 @@ static void check_mark(const char *client, const char *interpreter, struct examp
 
 static void test_mosquitto_sub(void) {
     check_examples("sh", "sh", 1);
-    struct example *example = changed_example("sh", DOOR, USER("-v", "-q 1 -c -i alarms MARK"));
+    struct example *example = changed_example("sh", DOOR, USER("-v", "-q 1 -c -i my-app MARK"));
     check_mark("mosquitto_sub", "sh", example, USER("open alarm_ended:true", "open "));
 }
 
