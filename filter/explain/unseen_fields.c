@@ -46,7 +46,8 @@ uint64_t sf_filter_named_fields(const struct sf_filter *filter) {
     return named;
 }
 
-/* An unreadable payload may have any field, and an empty list any member. */
+/* An unreadable payload may have any field, and an empty list any member. An object in place of a list
+ * has its own note. */
 static bool lacks(struct sf_message *message, uint32_t slot) {
     if (sf_field_content(message, slot) != SF_CONTENT_MISSING) {
         return false;
@@ -55,8 +56,10 @@ static bool lacks(struct sf_message *message, uint32_t slot) {
         return true;
     }
     const struct sf_elements *list = sf_elements_read(message, slot);
-    return list->n == 0 && (list->gaps & SF_GAP_NULL) == 0 &&
-           !(list->is_list && list->n_elements == 0);
+    if (!list->is_list) {
+        return lacks(message, sf_fields_argument(&message->schema->fields, slot));
+    }
+    return list->n_elements > 0 && list->n == 0 && (list->gaps & SF_GAP_NULL) == 0;
 }
 
 uint64_t sf_filter_keep_unseen(const struct sf_filter *filter, struct sf_message *message,
