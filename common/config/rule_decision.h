@@ -20,13 +20,15 @@ enum rule_objection {
     RULE_OBJECTION_REPEAT,      /* the message repeats a field of the payload, or for `write` a User Property */
     RULE_OBJECTION_HISTORY,     /* `read` reads a metric that has a historical value (rule_history.h) */
     RULE_OBJECTION_SHAPE,       /* the part takes a field for missing, but the payload has another shape */
+    RULE_OBJECTION_ARRAY,       /* an array in the payload may hide a value from the part */
+    RULE_OBJECTION_ELEMENT,     /* the part does not hold for the elements of an array in a User Property */
 };
 
 /* Why a part denies a message although its expression is true. `read` does not object to the payload if the client may
  * read any payload, as an administrator may. */
 enum rule_objection rule_part_objection(const struct rule *rule, struct sf_message *message, bool is_write);
 
-/* Whether `read` may object to a repeat, the history or the shape of a payload. false: it does so for no client. This
+/* Whether `read` may object to a repeat, the history, the shape or an array of a payload. false: it does so for no client. This
  * reads the payload, if `read` has a path. */
 bool rule_read_may_object_to_payload(const struct rule *rule, struct sf_message *message);
 

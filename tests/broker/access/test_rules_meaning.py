@@ -101,7 +101,10 @@ def test_the_control_api_knows_mount_points():
         assert [answer['allowed'] for answer in answers] == [True, False]
 
 
-@pytest.mark.parametrize('topic, jobs', [('jobs/#', 'site/jobs/1'), ('jobs-%u/#', 'jobs-x/1'), ('a, jobs/+', 'jobs/1')])
+@pytest.mark.parametrize(
+    'topic, jobs',
+    [('jobs/#', 'site/jobs/1'), ('jobs-%u/#', 'jobs-x/1'), ('a, jobs/+', 'jobs/1'), ('a|jobs/+', 'jobs/1')],
+)
 def test_a_share_group_is_split_wherever_the_rule_applies(topic, jobs):
     broker = start((topic, TENANTS), lines=MOUNTED)
     workers = [broker.add_client(user, f'$share/g/{jobs[:-1]}+', user=user) for user in ('ann', 'bob')]
