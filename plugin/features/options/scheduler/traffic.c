@@ -44,9 +44,10 @@ static bool may_be_alarm(const struct pending *alarm, const struct mosquitto_evt
 
 /* Whether a restored alarm is sent even if the queue has an equal message, which may be an earlier alarm. The newest
  * alarm of a key is always sent. After a crash the queue can be old, so each subscription's newest is sent too.
- * So are all with a prefix, because their queued copies may get another one. */
+ * So are all with a prefix, because their queued copies may get another one. Exception: if the filter has no alarms any
+ * more, only a crash causes a repeat, because that would follow the newer messages of the new filter. */
 static bool is_sent_anyway(const struct pending *alarm) {
-    return alarm->newer == NULL ||
+    return (alarm->newer == NULL && sf_filter_has_alarms(schedule_subscriber(alarm->schedule)->terms.filter)) ||
            (alarm->had_crash && (schedule_prefix(alarm->schedule) != NULL ||
                                  pending_newest_own(alarm->schedule, alarm->ticket.key) == alarm));
 }
