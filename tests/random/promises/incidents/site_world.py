@@ -323,6 +323,8 @@ class Site:
             self.rolled_back = {t: each[1] for t, each in self.retained.items() if self.saved.get(t) != each}
         for client in self.clients.values():
             client.record.crashes.append(self.now)
+            # The broker can have lost a packet identifier of QoS 2, and will then use it again (tests/rare-cases.md).
+            client.unreleased.clear()
             for ledger in client.ledgers.values():
                 ledger.crash()
                 if has_lost_unsaved and not client.is_saved:
