@@ -39,10 +39,10 @@ json_t *sample_message_judge(const struct sf_filter *filter, struct sf_message *
 /* Give `answer` this "payload", or "payloadHex" if it is not UTF-8. false: out of memory. */
 bool sample_message_set_payload(json_t *answer, struct sf_text payload) __attribute__((warn_unused_result));
 
-/* Add the "payload" that the option get: delivers of the message to `answer`, if the filter has one. `is_end`: the
- * message ends an alarm. false: out of memory. */
-bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, bool is_end, json_t *answer)
-    __attribute__((warn_unused_result));
+/* Add the "payload" that the option get: delivers of the message to `answer`, if the filter has one. `has_events`: the
+ * message starts or ends an alarm of `resolve`, and so arrives even without the fields. false: out of memory. */
+bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, bool has_events,
+                                json_t *answer) __attribute__((warn_unused_result));
 
 /* Copy "decoded" or "undecodable" of a bound message to `answer`, which can be NULL. If memory runs out, it is missing. */
 void sample_message_add_decoded(const json_t *described, json_t *answer);

@@ -27,8 +27,9 @@ def test_test_filter():
 
 def test_a_start_and_an_end_without_the_field_of_get_are_null():
     command = {'expression': 'becomes&resolve&get:.v&.t>1', 'messages': timed('{"t":2}', '{"t":2,"v":7}', '{"t":0}')}
-    results = PluginBroker(CONTROL).control('testFilter', **command)['results']
-    assert [result['payload'] for result in results] == ['null', '7', 'null']
+    broker = PluginBroker(CONTROL)
+    for name in 'testFilter', 'replayFilter':
+        assert [result['payload'] for result in broker.control(name, **command)['results']] == ['null', '7', 'null']
 
 
 def test_a_sign_of_life_is_an_end_and_the_next_start():

@@ -63,6 +63,11 @@ def check(expression, story):
         (f'becomes&resolve&{HOT}&.quality.T>=192', 'T=91@216+ T=91@0 T=0@0 T=91 T=20-'),
         (f'becomes&resolve&{HOT}&.quality.T=216', 'T=91@216+ T=91@0 T=20@216-'),
         (f'becomes&resolve&partial&{HOT}&.metrics.S>0', 'T=91 S=1+ S=0@0 T=0@0 S=0-'),
+        (f'becomes&partial&{HOT}&.metrics.S>0', 'T=20,S=5 S=0@0 T=90+'),
+        (
+            'becomes&resolve&sql:.metrics.T < 5 AND (.quality.T IS NULL OR .quality.T BETWEEN 192 AND 255)',
+            'T=0@0 T=1@216+ T=9@0 S=1 T=9@216- T=1+ T=0@500 T=9-',
+        ),
         ('becomes&resolve&.metrics.M.T>80', 'M.T=91+ M.T=0@0 M.T=20-'),
         (f'becomes&{HOT}', 'T=91+ T=92 T=0@0 T=92+'),
         (f'becomes:10s&{HOT}', 'T=91 T=0@0 wait+ T=20 T=91 T=20@216 wait'),
