@@ -285,6 +285,19 @@ def test_ignored_messages_do_not_hide_a_misspelt_condition():
     assert 'it has .value' in log_after(f'becomes&{TEMP}&.valeu>30', *both)
 
 
+def test_replay_has_a_hint_until_where_selects_a_message():
+    site = Site()
+
+    def hint(*payloads):
+        messages = [{'topic': 't/1', 'payload': json.dumps(each)} for each in payloads]
+        return site.control('replayFilter', expression=f'becomes&{TEMP}&.value>30', offset=0, messages=messages).get(
+            'hint'
+        )
+
+    assert hint({'tpye': 'temp'}) == 'in where:, the payload has no .type; it has .tpye'
+    assert hint({'tpye': 'temp', 'valeu': 1}, reading('temp', 20)) is None
+
+
 def test_time_that_where_cannot_read_gets_a_note_however_late():
     reports = [{'ts': 4e9, 't': 1}] * 40 + [{'ts': '31.12.2026', 't': 99}]
     assert 'in where:, in a message on t/1' in log_after('becomes&where:sql:AGE(.ts) < 300&.t>30', *reports)
