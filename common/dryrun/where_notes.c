@@ -59,6 +59,16 @@ static struct where_note examine(const struct sf_filter *where, struct sf_messag
     return first.text.text[0] != '\0' ? (struct where_note){WHERE_MISSPELT, first.text} : note_missing(where, message);
 }
 
+bool where_notes_finds_fields(const struct sf_filter *filter, struct sf_message *message) {
+    const struct sf_filter *where;
+    for (size_t i = 0; (where = sf_filter_where(filter, i)) != NULL; i++) {
+        if (sf_judge(where, message) == SF_UNKNOWN) {
+            return false;
+        }
+    }
+    return true;
+}
+
 struct where_note where_notes_find(const struct sf_filter *filter, struct sf_message *message, struct sf_text payload,
                                    struct property_names names, const char *entry) {
     struct where_note best = {WHERE_MAY_BE_RIGHT};

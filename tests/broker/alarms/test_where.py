@@ -280,6 +280,13 @@ def test_right_where_gets_no_note_however_many_messages_it_ignores():
     assert 'pager' not in log_after(f'becomes&{TEMP}&.value>30', reading('temp', 20), *others)
 
 
+def test_where_gets_no_note_on_a_field_that_some_messages_have():
+    site = Site('t/1?becomes&where:sql:.t BETWEEN -100 AND 100&.t>55')
+    site.say(*[500, {'b': 1}] * 15)
+    site.wait(1)
+    assert 'where:' not in site.new_log()
+
+
 def test_ignored_messages_do_not_hide_a_misspelt_condition():
     both = [reading('battery', 3) | {'valeu': 1}, reading('temp', 35)] * 25
     assert 'it has .value' in log_after(f'becomes&{TEMP}&.valeu>30', *both)
