@@ -122,6 +122,15 @@ def test_any_text_can_be_searched_for():
     assert desk.broker.log.having('malformed') == []
 
 
+def test_the_search_finds_words_of_other_alphabets():
+    desk = Desk()
+    same_case = [(word, word) for word in ('İstanbul', 'STRAẞE')]  # toLowerCase() converts these unlike LOWER
+    for text, subject in [*same_case, ('GRÖßE', 'Größe'), ('Принтер', 'ПРИНТЕР'), ('ΟΔΟΣ', 'οδοστρωμα')]:
+        desk.do(f'onSearch({json.dumps(text)})')
+        desk.publish(1, subject=subject)
+        assert desk.do() == ['found 1'], text
+
+
 def test_any_text_can_be_quoted_in_python():
     sql_string = runpy.run_path(str(manual.ROOT / 'examples/clients/escape.py'))['sql_string']
     broker = Broker(SETTINGS, 'user', '')
