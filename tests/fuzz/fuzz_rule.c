@@ -113,14 +113,9 @@ static void check_client(const struct input *input, const struct sf_filter *rule
                 "what remains gives another answer", input);
 }
 
-/* A rest is only for comparing. Beside LOWER and UPPER, a string has its letters beyond ASCII converted, unlike the
- * $username that it replaces. */
-static bool means_the_same(const char *rest) {
-    bool is_ascii = true;
-    for (const char *c = rest; *c != '\0'; c++) {
-        is_ascii &= (unsigned char)*c < 0x80;
-    }
-    return is_ascii || (strstr(rest, "LOWER(") == NULL && strstr(rest, "UPPER(") == NULL);
+/* Whether a rest has a LOWER or UPPER that converts only A to Z, beside a string. No filter can express that. */
+static bool has_ascii_function(const char *rest) {
+    return strstr(rest, "lower(") != NULL || strstr(rest, "upper(") != NULL;
 }
 
 static void check_rule(const struct input *input, struct sf_schema *schema,
@@ -137,7 +132,7 @@ static void check_rule(const struct input *input, struct sf_schema *schema,
         fail_unless(status == SF_OK && clients[i].rest != NULL &&
                         strncmp(clients[i].rest, "sql:", 4) == 0,
                     "nothing remains", input);
-        rests[i] = means_the_same(clients[i].rest) ? compile(schema, clients[i].rest + 4) : NULL;
+        rests[i] = has_ascii_function(clients[i].rest) ? NULL : compile(schema, clients[i].rest + 4);
     }
     struct sf_message *message = sf_message_new(schema);
     fail_unless(message != NULL, "out of memory", input);
