@@ -132,7 +132,8 @@ static void check_rule(const struct input *input, struct sf_schema *schema,
         fail_unless(status == SF_OK && clients[i].rest != NULL &&
                         strncmp(clients[i].rest, "sql:", 4) == 0,
                     "nothing remains", input);
-        rests[i] = has_ascii_function(clients[i].rest) ? NULL : compile(schema, clients[i].rest + 4);
+        rests[i] =
+            has_ascii_function(clients[i].rest) ? NULL : compile(schema, clients[i].rest + 4);
     }
     struct sf_message *message = sf_message_new(schema);
     fail_unless(message != NULL, "out of memory", input);
