@@ -347,6 +347,26 @@ def test_an_end_is_retried_at_a_member_after_its_repeats_are_over():
     second.await_open('freezer/2')
 
 
+def test_no_end_is_kept_for_a_member_that_has_missed_the_whole_incident():
+    """Otherwise the bridge would grow for as long as the member is down."""
+    broker, near, far = Broker(), Proxy(Alertmanager()), Proxy(Alertmanager())
+    bridge = Bridge(broker, far.url, '--alertmanager', near.url, '--interval', '0.2', repeat_ends_s=0)
+    broker.log.await_line('Sending SUBACK to alertmanager-')
+    broker.warm_up(1)
+    far.posts.await_line('firing freezer/1')
+    far.methods = ()
+    bridge.log.await_line('trying again')
+    broker.warm_up(2, 3)
+    near.posts.await_line('firing freezer/2')
+    broker.cool_down(2)
+    near.posts.await_line('resolved freezer/2', times=2)  # the second is its last repeat
+    broker.cool_down(1)
+    near.posts.await_line('resolved freezer/1')
+    far.methods = near.methods
+    far.posts.await_line('resolved freezer/1')
+    assert far.posts.having('firing freezer/3') and not far.posts.having('freezer/2')
+
+
 @pytest.mark.parametrize('fault', [signal.SIGKILL, signal.SIGSTOP], ids=['dead', 'frozen'])
 def test_one_member_is_enough_for_more_alarms_than_the_window(fault):
     broker, first, second = Broker(), Alertmanager(), Alertmanager()
@@ -375,13 +395,14 @@ def test_a_load_balancer_that_passes_only_posts():
 def test_a_returning_alertmanager_gets_the_open_alerts_before_an_end():
     """With only the end, it would report the whole group as resolved."""
     broker, proxy = Broker(), Proxy(Alertmanager())
-    bridge = Bridge(broker, proxy.url, '--interval', '3600')
+    # Without a wait: a jump of the broker's clock can end the connection, and the next one repeats the alarms.
+    bridge = Bridge(broker, proxy.url, '--interval', '3600', edit=(':5m', ''))
     broker.log.await_line('Sending SUBACK to alertmanager-')
-    broker.warm_up(1)
+    broker.publish(WARM, topic='freezer/1', qos=0)
     broker.log.await_line('Received PUBACK from alertmanager-')
     proxy.methods = ()
     broker.cool_down(1)
-    broker.warm_up(2)
+    broker.publish(WARM, topic='freezer/2', qos=0)
     broker.log.await_line('Sending PUBLISH to alertmanager-', times=3)
     bridge.log.await_line('trying again', len(bridge.log.lines), times=3)
     proxy.methods = 'GET', 'POST'
