@@ -93,16 +93,12 @@ def test_evidence(sentence, table):
         assert effects == [answer == 'yes' for answer in answers[:3]], (condition, report)
 
 
-# The rows of "Special messages" that name a payload: a condition, a fault, a report, and its effects.
+# Further cases of the rules in "Special messages": a condition, a fault, a report, and its effects.
 SPECIAL = [
-    ('.t>30', '{"t":40}', '{"t":', [False, False, False]),
-    ('.count=0', '{"count":0}', '{"count":"open"}', [True, True, True]),
     ('.count=0', '{"count":0}', '{"count":{"a":1}}', [True, True, False]),
     ('.t>30', '{"t":40}', '{"t":"open"}', [False, False, False]),
-    ('.count=0', '{"count":0}', '{"count":"unknown"}', [False, False, False]),
     ('.on=true', '{"on":true}', '{"on":"nan"}', [False, False, False]),
     ('$payload=0&$payload!=unavailable', '0', 'unavailable', [True, True, True]),
-    ('.faults[*]!=ok', '{"t":1,"faults":["jam"]}', '{"t":2}', [True, False, False]),
 ]
 
 
