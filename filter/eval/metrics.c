@@ -97,9 +97,6 @@ bool sf_metrics_compile(struct sf_delivery *delivery, struct sf_fields *fields) 
             return false;
         }
     }
-    for (size_t i = 0; delivery->metrics != NULL && i < delivery->metrics->n; i++) {
-        delivery->metrics->compares_values |= delivery->metrics->fields[i].part == SF_METRIC_VALUE;
-    }
     if (!add_list(delivery, fields, room, SF_LIST_CHANGED) ||
         !add_list(delivery, fields, room, SF_LIST_UNLESS_CHANGED) ||
         (delivery->has_changed && !add_list(delivery, fields, room, SF_LIST_GET))) {

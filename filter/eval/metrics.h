@@ -16,7 +16,6 @@ struct sf_metric_field {
 };
 
 struct sf_metrics {
-    bool compares_values; /* the condition reads a field below .metrics */
     size_t n, room;
     struct sf_metric_field fields[]; /* sorted by slot */
 };

@@ -83,13 +83,6 @@ static bool is_false_for_192(const struct sf_delivery *delivery,
     return result == RESULT_FALSE;
 }
 
-/* Whether the alarm is on certain codes, as with .quality.Temp=0. Any other code ends it, also a bad one. */
-static bool watches_codes(const struct sf_metrics *metrics,
-                          const struct sf_comparison *comparison) {
-    const bool is_equality = comparison->wants_scalar && (comparison->kept_for & FOUND_NUMBER) == 0;
-    return is_equality && !metrics->compares_values;
-}
-
 static enum correction correct_quality(const struct sf_delivery *delivery,
                                        const struct sf_comparison *comparison,
                                        const struct sf_metric_field *field,
@@ -103,8 +96,7 @@ static enum correction correct_quality(const struct sf_delivery *delivery,
     }
     const bool tests_null = (comparison->named & FOUND_NULL) != 0;
     if (sf_field_content(message, field->slot) != SF_CONTENT_MISSING) {
-        const bool counts = metric != SF_METRIC_BAD || watches_codes(delivery->metrics, comparison);
-        return counts && !tests_null ? CORRECTION_NONE : CORRECTION_EXCLUDES;
+        return metric == SF_METRIC_BAD || tests_null ? CORRECTION_EXCLUDES : CORRECTION_NONE;
     }
     if (metric != SF_METRIC_GOOD) {
         return CORRECTION_EXCLUDES;

@@ -90,7 +90,8 @@ def test_a_bad_reading_is_no_evidence(expression, story):
         (f'becomes&resolve&{FAILED}', 'T=0@0+ T=0@500 T=null T=20@216- T=0@500+ restart S=1 T=20-'),
         ('becomes&resolve&.quality.T<192', 'T=0@0+ T=0@500 T=20@216-'),
         ('becomes&resolve&sql:BIT(.quality.T, 7) = 0', 'T=0@0+ S=1 T=20-'),
-        ('becomes&resolve&.quality.T=0', 'T=0@0+ T=21@64-'),  # it is about one code
+        ('becomes&resolve&.quality.T=0', 'T=0@0+ T=21@64 T=0@500 T=0@0+ T=21@216-'),
+        ('becomes:10s&.quality.T=0', 'T=0@0 T=0@500 wait+'),
         ('becomes&.quality.T=0', 'T=0@0+ S=1 T=0@0 T=20 T=0@0+'),
         ('becomes:10s&sql:.quality.T IS NOT NULL', 'T=0@0 S=1 wait+ T=20 T=0@0 T=20 wait'),
         ('becomes:10s&.quality.T<192', 'T=0@0 T=21@216 wait'),
