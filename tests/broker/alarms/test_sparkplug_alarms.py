@@ -97,6 +97,9 @@ def test_a_bad_reading_is_no_evidence(expression, story):
         ('becomes:10s&.quality.T<192', 'T=0@0 T=21@216 wait'),
         ('changed:.metrics.T,.quality.T', 'T=20+ T=20@0+ S=1 T=20@0 T=20+ T=20 T=20@0+'),
         ('changed:.quality.T&.quality.T=0', 'T=0@0+ T=0@0 T=20 T=0@0+'),
+        ('changed&get:.quality.T', 'T=0@0+ S=1 T=0@0 T=20 T=0@0+ T=0@0'),
+        ('changed&get:.quality.T&.quality.T=0', 'T=0@0+ S=1 T=0@0 T=20 T=0@0+'),
+        ('changed:.quality.T,.quality.S&get:.quality', 'T=0@0,S=1+ S=2 T=0@0 T=20 T=0@0+'),
         ('every:1m&unless:changed:.quality.T', 'T=20+ T=21 T=0@0+ T=20+ T=21'),
     ],
 )
