@@ -21,7 +21,7 @@ enum rule_objection {
     RULE_OBJECTION_HISTORY,     /* `read` reads a metric that has a historical value (rule_history.h) */
     RULE_OBJECTION_SHAPE,       /* the part takes a field for missing, but the payload has another shape */
     RULE_OBJECTION_ARRAY,       /* an array in the payload may hide a value from the part */
-    RULE_OBJECTION_ELEMENT,     /* the part does not hold for the elements of an array in a User Property */
+    RULE_OBJECTION_ELEMENT,     /* an array in a User Property may hide a value from the part, or its elements fail */
 };
 
 /* Why a part denies a message although its expression is true. `read` does not object to the payload if the client may

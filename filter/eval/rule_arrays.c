@@ -9,19 +9,24 @@
 
 /* ---- what an instruction reads --------------------------------------------------------------------------------- */
 
-/* A path that an instruction reads, directly or through a function. */
+/* A path or a User Property that an instruction reads, directly or through a function. */
 struct use {
     uint32_t slot;
     bool accepts_array; /* at the end of the path */
 };
 
 static bool accepts_array(const struct sf_instruction *ip) {
-    return ip->opcode == SF_OP_IS_FOUND || ip->opcode == SF_OP_EXISTS ||
+    return ip->opcode == SF_OP_IS_PRESENT || ip->opcode == SF_OP_IS_FOUND ||
+           ip->opcode == SF_OP_EXISTS ||
            (ip->opcode == SF_OP_TEXT && strcmp(sf_operators[ip->op].word, "CONTAINS") == 0) ||
            (ip->opcode == SF_OP_EQUAL && ip->bytes == 2 && ip->word == sf_text_word("[]", 2));
 }
 
-/* Returns 1, or 0 if the field in `slot` reads no path. */
+static bool reads_all_values(const struct sf_instruction *ip) {
+    return (ip->special & SF_VALUE_EARLIER) != 0;
+}
+
+/* Returns 1, or 0 if the field in `slot` reads neither a path nor a single value of a User Property. */
 static size_t find_use(const struct sf_fields *fields, const struct sf_instruction *ip,
                        uint32_t slot, struct use *use_out) {
     struct sf_field field = sf_fields_at(fields, slot);
@@ -31,7 +36,7 @@ static size_t find_use(const struct sf_fields *fields, const struct sf_instructi
         use_out->slot = sf_fields_argument(fields, slot);
         field = sf_fields_at(fields, use_out->slot);
     }
-    return sf_field_is_path(&field);
+    return field.source == SF_SOURCE_PROPERTY ? !reads_all_values(ip) : sf_field_is_path(&field);
 }
 
 static size_t find_uses(const struct sf_fields *fields, const struct sf_instruction *ip,
@@ -46,11 +51,18 @@ static size_t find_uses(const struct sf_fields *fields, const struct sf_instruct
     return n;
 }
 
-/* ---- what the payload has there -------------------------------------------------------------------------------- */
+/* ---- what the message has there -------------------------------------------------------------------------------- */
 
-/* Whether the present value of a path is hidden. With [*], that is the value of the present element. */
+/* Whether the present value is hidden. For a path with [*], that is the value of the present element. */
 static bool is_hidden(struct sf_message *message, struct use use) {
     const struct sf_fields *fields = &message->schema->fields;
+    if (sf_fields_source(fields, use.slot) == SF_SOURCE_PROPERTY) {
+        if (!message->reads_elements || use.accepts_array) {
+            return false;
+        }
+        const struct sf_array array = sf_array_read(message, use.slot);
+        return array.n > 0 || array.state == SF_ARRAY_UNREADABLE;
+    }
     const struct sf_value *value = sf_message_value(message, use.slot, 0);
     if (!sf_message_has_json(message)) {
         return false;
@@ -155,16 +167,23 @@ bool sf_hidden_step(struct sf_hidden *hidden, const struct sf_instruction *ip, u
 /* ---- arrays in User Properties --------------------------------------------------------------------------------- */
 
 bool sf_meets_property_array(const struct sf_instruction *ip, struct sf_message *message) {
-    return sf_operands_have_field(sf_operands_of(ip->opcode)) &&
-           (ip->special & SF_VALUE_EARLIER) != 0 &&
+    return sf_operands_have_field(sf_operands_of(ip->opcode)) && reads_all_values(ip) &&
            sf_fields_source(&message->schema->fields, ip->slot) == SF_SOURCE_PROPERTY &&
            sf_property_may_have_array(message, ip->slot);
 }
 
-bool sf_rule_meets_property_array(const struct sf_filter *rule, struct sf_message *message) {
-    const struct sf_program *program = sf_filter_program(rule);
-    for (uint32_t i = 0; i < program->n_instructions && sf_message_is_bound(message); i++) {
-        if (sf_meets_property_array(&program->code[i], message)) {
+bool sf_meets_nested_array(const struct sf_instruction *ip, struct sf_message *message) {
+    uint32_t places[SF_MAX_PROPERTIES];
+    size_t n = accepts_array(ip) ? 0 : sf_message_find_values(message, ip->slot, places);
+    while (n > 0 && !sf_array_read(message, places[n - 1]).is_nested) {
+        n--;
+    }
+    return n > 0;
+}
+
+bool sf_rule_meets_property_array(const struct sf_rule_inputs *inputs, struct sf_message *message) {
+    for (const uint32_t *slot = inputs->property_slots; *slot != SF_NO_SLOT; slot++) {
+        if (sf_message_is_bound(message) && sf_property_may_have_array(message, *slot)) {
             return true;
         }
     }

@@ -7,6 +7,8 @@
  * an array in place of an object, a string or a number. An empty array hides nothing. At the end of a path, CONTAINS,
  * LENGTH, a comparison with '[]' and a test for presence accept an array.
  *
+ * The same holds for a JSON array in a User Property, in the run with message->reads_elements.
+ *
  * Hidden is a kind of unknown that IS NULL cannot turn into a result. Otherwise (.level > 5) IS NULL and
  * .level IS DISTINCT FROM 9 would allow {"level":[9]}. AND, OR, [*] and ANY treat it as unknown, so it has no effect
  * where another condition decides. */
@@ -34,5 +36,8 @@ bool sf_list_is_hidden(struct sf_message *message, uint32_t slot);
 
 /* Whether a condition is on name[*], and a value of that User Property may be a JSON array. */
 bool sf_meets_property_array(const struct sf_instruction *ip, struct sf_message *message);
+
+/* For such a condition: whether an element of those arrays is hidden, because it is an array too. */
+bool sf_meets_nested_array(const struct sf_instruction *ip, struct sf_message *message);
 
 #endif
