@@ -56,13 +56,25 @@ static struct where_note examine(const struct sf_filter *where, struct sf_messag
         sf_filter_write_missing_for(where, message, payload, true, keep_first, &first);
     }
     property_notes_write(where, message, names, keep_first, &first);
-    return first.text.text[0] != '\0' ? (struct where_note){WHERE_MISSPELT, first.text} : note_missing(where, message);
+    if (first.text.text[0] != '\0') {
+        return (struct where_note){WHERE_MISSPELT, first.text};
+    }
+    const struct where_note missing = note_missing(where, message);
+    return missing.kind == WHERE_MAY_BE_RIGHT && truth == SF_UNKNOWN
+               ? (struct where_note){WHERE_LACKS_FIELD, sf_sentence(NOTES_NO_RESULT)}
+               : missing;
+}
+
+/* A misspelt field makes IS NOT NULL false, not unknown. */
+static bool lacks_all_fields(const struct sf_filter *where, struct sf_message *message) {
+    const uint64_t named = sf_filter_named_fields(where);
+    return named != 0 && sf_filter_keep_unseen(where, message, named) == named;
 }
 
 bool where_notes_finds_fields(const struct sf_filter *filter, struct sf_message *message) {
     const struct sf_filter *where;
     for (size_t i = 0; (where = sf_filter_where(filter, i)) != NULL; i++) {
-        if (sf_judge(where, message) == SF_UNKNOWN) {
+        if (sf_judge(where, message) == SF_UNKNOWN || lacks_all_fields(where, message)) {
             return false;
         }
     }

@@ -216,6 +216,26 @@ def test_device_in_a_crash_loop_raises_its_alarm(options):
     assert [each.payload for each in site.messages()] == [b'offline']
 
 
+@pytest.mark.parametrize('options', ['while&.state=run', 'resolve&changed:.n', 'where:.id=1'])
+def test_will_in_json_postpones_no_watchdog(options):
+    site = Site('t/1?silent:10s&' + options)
+    site.say({'id': 1, 'n': 5, 'state': 'run'})
+    site.wait(8)
+    crash(site, will='{"id":1,"n":0}')
+    assert len(site.hear(after_s=3)) == 1
+
+
+def test_retained_will_that_a_bridge_repeats_is_no_recovery():
+    site = Site(WATCHDOG)
+    will = '{"online":false}'
+    site.say({'online': True, 'ts': 1}, retain=True)
+    site.add_client('device', will=('t/1', will.encode(), 1, 1), retains_will=True).drop()
+    site.settle()
+    assert site.hear(after_s=11) == ['firing A']
+    site.say(will, retain=True)  # a bridge sends it as an ordinary message
+    assert 'recovered A' not in site.hear(after_s=11)
+
+
 def test_will_during_a_wait_still_rearms_becomes():
     site = Site('t/1?becomes:10s&.t>30', 'other?silent:1h')
     site.say(40)
@@ -273,6 +293,22 @@ def test_misspelt_where_gets_one_note_after_twenty_messages():
     text, fault = 'becomes&where:.tpye=temp&.value>30', reading('temp', 35)
     assert 'where:' not in log_after(text, *[fault] * 19)
     assert log_after(text, *[fault] * 50).count('where: has selected no message so far') == 1
+
+
+@pytest.mark.parametrize(
+    'selector, reason',
+    [
+        ('.powr IS NOT NULL', 'the payload has no .powr; it has .power'),
+        ('EXISTS(.watts)', '.watts is missing'),
+        ('.power = TRUE', 'a value is not a number'),
+        ('.power & 4 = 4', 'a value is not a number'),  # the & ends the selector
+    ],
+)
+def test_sql_that_selects_nothing_gets_a_note(selector, reason):
+    site = Site(f't/1?becomes&where:sql:{selector}&.t>30')
+    site.say(*[{'power': 4, 't': 35}] * 21)
+    site.wait(1)
+    assert f'where: has selected no message so far: {reason}' in site.new_log()
 
 
 def test_right_where_gets_no_note_however_many_messages_it_ignores():
