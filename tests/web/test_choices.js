@@ -972,10 +972,9 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
         const argument = (kind) =>
             options.find((option) => option.startsWith(kind + ':'))?.slice(kind.length + 1) ?? '';
         const lacks = (what) => `"${proposal.label}" lacks ${what}: ${textOf(proposal)}`;
-        assert(
-            !conditions.some(({name, needsNull}) => needsNull && name == argument('get')),
-            lacks('a value to deliver'),
-        );
+        const onGotten = conditions.filter(({name}) => name == argument('get'));
+        const hasAlternative = proposal.filter.includes(' OR ') && onGotten.some(({needsNull}) => !needsNull);
+        assert(hasAlternative || !onGotten.some(({needsNull}) => needsNull), lacks('a value to deliver'));
         if (lit.includes('scope') && (proposal == proposals[0] || changes.scope))
             assert.strictEqual(proposal.topic, scope, lacks('the topics'));
         const isBeside = proposal.name == 'new' && proposals[0].name != 'new';
