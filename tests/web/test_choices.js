@@ -787,7 +787,10 @@ const cases = {
         ]);
     },
     'an alarm looks only at messages like this one'() {
-        for (const payload of ['{"type":"battery","port":1}', '{"type":"temp","port":2,"v":9,"e":null}'])
+        for (const payload of [
+            '{"type":"battery","port":1,"rssi":-70}',
+            '{"type":"temp","port":2,"rssi":-66,"v":9,"e":null}',
+        ])
             publish('gw', payload);
         const ALARM = 'gw?becomes&.v>30';
         // prettier-ignore
@@ -796,12 +799,17 @@ const cases = {
             [ALARM, 'gw .port', 'where', {}, 'gw?becomes&where:.port=2&.v>30'],
             [ALARM, 'gw .v', 'where', {}, 'gw?becomes&where:sql:.v IS NOT NULL&.v>30'],
             [ALARM, 'gw .v', 'where', {value: '-100'}, 'gw?becomes&where:.v>-100&.v>30'],
-            [ALARM, 'gw .v', 'where', {value: '30'}, 'That would also ignore the messages which end the alarm.'],
+            [ALARM, 'gw .rssi', 'where', {}, 'gw?becomes&where:sql:.rssi IS NOT NULL&.v>30'],
+            [ALARM, 'gw .rssi', 'where', {relation: '='}, 'gw?becomes&where:.rssi=-66&.v>30'],
+            [ALARM, 'gw .v', 'where', {relation: '<', value: '100'}, 'gw?becomes&where:.v<100&.v>30'],
+            ...[{value: '30'}, {value: '35'}, {relation: '<', value: '-100'}].map((typed) =>
+                [ALARM, 'gw .v', 'where', typed, 'That would also ignore messages which raise or end the alarm.']),
             ['gw?becomes&where:.type=hum&where:.port=2&.v>30', 'gw .type', 'where', {}, 'gw?becomes&where:.type=temp&where:.port=2&.v>30'],
             ["gw?becomes&where:sql:.type <> 'a&b=c'&sql:.v > 30", 'gw .v', 'condition', {value: '5'}, "gw?becomes&where:sql:.type <> 'a&b=c'&sql:.v > 5"],
             ['gw?.type=temp', 'gw .v', 'once', {}, ['New alarm: gw?becomes&.v<9',
                 'Only look at messages in which .type is temp: gw?becomes&where:.type=temp&.v<9', 'Both at once: gw?becomes&.type=temp&.v<9']],
             ['#?', 'gw .e', 'once', {}, 'gw?becomes&where:sql:EXISTS(.e)&sql:.e IS NULL'],
+            ['gw?becomes&sql:.e IS NULL', 'gw .e', 'remind', {}, 'gw?becomes&refresh:1h&sql:.e IS NULL'],
         ]);
         for (const filter of ['', '.v>30', 'becomes&.type=temp'])
             assert(!menuAt({topic: 'gw', filter}, 'gw .type').groups[0].some(({name}) => name == 'where'), filter);

@@ -66,8 +66,11 @@ function proposalOf(menu, item, boxes, shown, answer) {
     const scope = boxes.scope ?? (isNew ? proposedScope(menu, item, boxes) : withoutGroup(menu.topic));
     const topics = item.topic ?? (optionIn(answer.filter, REMEMBERS) ? withBirths(scope) : scope);
     const per = boxes.per ?? (isNew ? proposedPer(menu) : shown || (answer.name == 'both' ? perOf(menu.filter) : ''));
-    const {filter: chosen} = item.choice ? forSparkplug(answer, menu.message) : answer;
-    const filter = withPer(withResolve(item.compares ? withoutOmissions(chosen, menu) : chosen, boxes.resolves), per);
+    const chosen = item.choice ? forSparkplug(answer, menu.message) : answer;
+    const filter = withPer(
+        withResolve(item.compares ? withoutOmissions(chosen, menu) : chosen.filter, boxes.resolves),
+        per,
+    );
     const label = per != shown && perOf(filter) ? `${answer.label}, for each ${plainText(per)}` : answer.label;
     return {...answer, label, topic: withTopic(menu.topic, topics), filter};
 }

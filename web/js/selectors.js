@@ -12,20 +12,26 @@
 const isOmitted = ({path}, message) => historyOf(message).some((other) => isWhole(other) && !fieldIn(other, path));
 
 /**
+ * Whether a number names a sensor or a kind of message. In doubt it is a reading: to select one value of that would
+ * silence the alarm.
+ * @param {Field} field
+ */
+const isLabel = (field) => isIdentifier(field) || /^(f?_?port|type|kind|probe|ch|idx|index)$/i.test(field.name);
+
+/**
  * What the messages "like this one" have in common: the value of a field, or, for a reading, that it has one.
  * '' if the field is of no use for that.
  * @param {string} filter
  * @param {Field} field as it was clicked
- * @param {Message} message
  */
-function likeSelector(filter, field, message) {
+function likeSelector(filter, field) {
     const parts = partsOf(filter);
     const options = parts.options.filter((option) => !/^(where|per):/i.test(option));
     const isJudged = readingOf(filterOf({...parts, options}))(field) !== undefined;
     const isNumber = !isNaN(numberIn(field));
     /* A selector on a word that the condition judges would ignore the messages that end the alarm. */
     if (isUnknown(field) || isTimestamp(field) || (isJudged && !isNumber)) return '';
-    const isReading = isNumber && (isJudged || (!isIdentifier(field) && isOmitted(field, message)));
+    const isReading = isNumber && (isJudged || !isLabel(field));
     return selectorFor(isReading ? {field: {...field, json: 'null'}, relation: '!='} : {field, relation: '='});
 }
 
@@ -37,7 +43,7 @@ function likeSelector(filter, field, message) {
  * @returns {Item[]}
  */
 function selectorItems(filter, field, message) {
-    const selector = optionIn(filter, REMEMBERS) && !isSparkplug(message) && likeSelector(filter, field, message);
+    const selector = optionIn(filter, REMEMBERS) && !isSparkplug(message) && likeSelector(filter, field);
     if (!selector) return [];
     return [
         {
@@ -57,9 +63,13 @@ function selectorItems(filter, field, message) {
  * @param {Condition} condition
  */
 function typedSelector(filter, condition) {
-    const isFault = comparisonsOf(partsOf(filter), condition.field).some(({value}) => value == condition.field.value);
-    if (optionIn(filter, NEEDS_CONDITION) && isFault)
-        throw new BadBox('value', 'That would also ignore the messages which end the alarm.');
+    const {field, relation} = condition;
+    const ignores = (/** @type {Comparison} */ {value}) =>
+        value == field.value ||
+        (isThreshold(relation) &&
+            (relation == '<' ? Number(value) > numberIn(field) : Number(value) < numberIn(field)));
+    if (optionIn(filter, NEEDS_CONDITION) && comparisonsOf(partsOf(filter), field).some(ignores))
+        throw new BadBox('value', 'That would also ignore messages which raise or end the alarm.');
     return selectorFor(condition);
 }
 
@@ -104,13 +114,16 @@ function withSelectorAnswer({why, answers}, {filter, message}, choice) {
 
 /**
  * IS NULL is also true for a missing field. On a topic whose other messages lack it, they would all raise the alarm.
- * @param {string} filter
+ * An alarm that the user only edits keeps its meaning: it may be there to detect the missing field.
+ * @param {Answer} answer
  * @param {Menu} menu
  */
-function withoutOmissions(filter, {field, message}) {
+function withoutOmissions({name, filter}, {field, message, filter: present}) {
+    const isNullAlarm = (/** @type {string} */ text) =>
+        optionIn(text, /^becomes/) && partsOf(text).expression == `${field?.sql} IS NULL`;
+    const isEdit = name != 'new' && isNullAlarm(present);
+    if (!field || !isNullAlarm(filter) || isEdit || !isOmitted(field, message)) return filter;
     const parts = partsOf(filter);
-    const isNullAlarm = field && optionIn(filter, /^becomes/) && parts.expression == `${field.sql} IS NULL`;
-    if (!isNullAlarm || !isOmitted(field, message)) return filter;
     return filterOf({...parts, options: withOption(parts.options, presenceSelector(field))});
 }
 
