@@ -165,6 +165,7 @@ BEFORE_A_COMPARISON = ['', 'becomes&', 'becomes:10s&', 'silent:10s&', 'becomes:1
 class Filter(NamedTuple):
     text: str
     comparisons: set[tuple[str, str]]  # their fields and kinds
+    get: tuple[str, ...] = ()
 
 
 class History(NamedTuple):
@@ -173,10 +174,12 @@ class History(NamedTuple):
     field: str
     odd: str
     lines: list[str]
+    always_sent: set[str]  # the fields that have a readable value in each message
 
     def situation(self, filter_: Filter) -> str:
         kinds = sorted(kind for field, kind in filter_.comparisons if field == self.field)
-        return f'{self.field} is {self.odd or "empty"}, compared as {" and ".join(kinds) or "nothing"}'
+        text = f'{self.field} is {self.odd or "empty"}, compared as {" and ".join(kinds) or "nothing"}'
+        return text + ', and get: lacks a field' * (not self.always_sent >= set(filter_.get))
 
 
 def choose_history(random: Random, number: int, field: str, odd: str) -> History:
@@ -184,6 +187,7 @@ def choose_history(random: Random, number: int, field: str, odd: str) -> History
     is_bare = field == '$payload' and random.random() < 0.7
     values = {name: random.choice(choices) for name, choices in ORDINARY.items()}
     lines = []
+    always_sent = set(ORDINARY)
     for _ in range(random.randint(2, 6)):
         at_ms += random.choice([1, 1, 3, 12, 40]) * 1000 + 1  # no two timers end together
         values |= {name: random.choice(choices) for name, choices in ORDINARY.items() if random.random() < 0.3}
@@ -196,9 +200,11 @@ def choose_history(random: Random, number: int, field: str, odd: str) -> History
             '$payload', '{' + ','.join(f'"{name[1:]}":{value}' for name, value in sent.items() if name[0] == '.') + '}'
         )
         properties = {name: value for name, value in sent.items() if name == 'room'}
+        fields = properties if '$payload' in sent else sent
+        always_sent &= {name for name, value in fields.items() if value != 'null'}
         topic = f'{number}/{random.choice("aaaaab")}'
         lines.append(record(at_ms, topic, payload.replace(EMPTY_RETAINED, ''), properties, payload == EMPTY_RETAINED))
-    return History(field, odd, lines)
+    return History(field, odd, lines, always_sent)
 
 
 def choose_filter(random: Random) -> Filter:
@@ -209,7 +215,9 @@ def choose_filter(random: Random) -> Filter:
         per=options.per and tuple(dict.fromkeys([*options.per, '$topic[0]'])),
     )
     return Filter(
-        compare.write_filter(options, random), {(c.field, c.kind) for _, c, _ in comparisons(options.expression)}
+        compare.write_filter(options, random),
+        {(c.field, c.kind) for _, c, _ in comparisons(options.expression)},
+        options.get,
     )
 
 
