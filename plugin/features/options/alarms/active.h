@@ -11,7 +11,7 @@
 #define PLUGIN_ACTIVE_H
 
 #include "common/throttle/recovery.h"
-#include "plugin/features/options/outbox/pending.h"
+#include "plugin/features/options/alarms/alarm_parts.h"
 
 /*     raised -- a start leaves --> delivered -- edit --> unconfirmed -- a report shows the fault --> delivered
  *
@@ -36,7 +36,7 @@ struct alarm {
     struct charge charge;
 
     struct alarm *prev, *next;                   /* utlist: active_alarms.list */
-    struct alarm *prev_sibling, *next_sibling;   /* utlist: schedule->alarms */
+    struct alarm *prev_sibling, *next_sibling;   /* utlist: schedule_alarms.active */
     struct alarm *prev_of_topic, *next_of_topic; /* utlist: a value of active_alarms.by_topic */
     struct alarm *prev_with_per, *next_with_per; /* utlist: client_alarms.with_per; prev NULL: not in it */
 };
@@ -53,11 +53,11 @@ uint64_t alarm_make_id(const struct schedule *schedule, uint64_t key, const stru
 
 /* A new reference to a packed copy of a message, which counts against no limit by itself. Calls with the same `number`
  * share one. NULL: out of memory. */
-struct deferred_message *alarm_pack(struct outboxes *outboxes, const struct mosquitto_evt_acl_check *check,
+struct deferred_message *alarm_pack(struct all_alarms *alarms, const struct mosquitto_evt_acl_check *check,
                                     uint64_t number) __attribute__((warn_unused_result));
 
 /* Like alarm_pack, for a message from schedule_describe. */
-struct deferred_message *alarm_pack_live(struct outboxes *outboxes, const struct throttle_message *message)
+struct deferred_message *alarm_pack_live(struct all_alarms *alarms, const struct throttle_message *message)
     __attribute__((warn_unused_result));
 
 /* ---- finding ---- */
@@ -104,9 +104,6 @@ void alarm_report(const struct alarm *alarm);
 /* ---- the whole ---- */
 
 /* Put the oldest alarms first. Call this after a restart: the state file has them in the order of their changes. */
-void active_alarms_sort(struct outboxes *outboxes);
-
-/* Call this after all schedules have ended. */
-void active_alarms_deinit(struct active_alarms *all);
+void active_alarms_sort(struct all_alarms *alarms);
 
 #endif

@@ -20,12 +20,12 @@ static bool may_have_marks(const struct schedule *schedule) {
 void ended_mark(struct pending *alarm) {
     alarm->has_ended = true;
     if (may_have_marks(alarm->schedule)) {
-        alarm->mark_epoch = alarm->schedule->mark_epoch;
+        alarm->mark_epoch = schedule_alarms(alarm->schedule)->mark_epoch;
     }
 }
 
 void ended_unmark_all(struct schedule *schedule) {
-    schedule->mark_epoch = schedule->mark_epoch % UINT32_MAX + 1;
+    schedule_alarms(schedule)->mark_epoch = schedule_alarms(schedule)->mark_epoch % UINT32_MAX + 1;
 }
 
 static bool may_be_old(const struct schedule *schedule, const struct deferred_message *alarm,
@@ -46,7 +46,7 @@ static void update_key(struct schedule *schedule, struct pending *alarm, const s
             alarm->mark_epoch = 0; /* access control may deny the key's next alarm on that other topic */
         } else if (news == NEWS_RECOVERED && !ended_is_marked(alarm) &&
                    !may_be_old(schedule, alarm->message, message)) {
-            alarm->mark_epoch = schedule->mark_epoch;
+            alarm->mark_epoch = schedule_alarms(schedule)->mark_epoch;
         } else {
             if (news == NEWS_MAY_BE_BACK) {
                 alarm->mark_epoch = 0;

@@ -19,12 +19,12 @@
 #define PLUGIN_ENDED_H
 
 #include "plugin/core/broker/broker.h"
-#include "plugin/features/options/outbox/pending.h"
+#include "plugin/features/options/alarms/alarm_parts.h"
 
 #define ENDED_PROPERTY "alarm_ended"
 
 static inline bool ended_is_marked(const struct pending *pending) {
-    return pending->mark_epoch == pending->schedule->mark_epoch && !pending->ticket.is_inherited;
+    return pending->mark_epoch == schedule_alarms(pending->schedule)->mark_epoch && !pending->ticket.is_inherited;
 }
 
 /* Whether ENDED_PROPERTY must be added to a copy. `own` are the properties of its message. It is not added if the

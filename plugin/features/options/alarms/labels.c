@@ -49,14 +49,14 @@ static struct pending *queue(struct schedule *schedule, struct throttle_ticket t
  * absent clients would use up the room of those that read. */
 static bool reserve_backlog(const struct schedule *schedule) {
     struct outboxes *outboxes = schedule->outboxes;
-    const struct client_alarms *client = &schedule->alarm_outbox->alarms;
+    const struct client_alarms *client = client_alarms(schedule->alarm_outbox);
     const size_t client_limit = schedule->budget->max_waiting_bytes, limit = outboxes->host.all.max_waiting_bytes;
     struct limit_warning *warning = &outboxes->warnings.of[LIMIT_ALARM_DROPPED];
-    if (client->labelled.bytes > client->active.bytes + client_limit / 4 * 3) {
+    if (schedule->alarm_outbox->copies.labelled.bytes > client->active.bytes + client_limit / 4 * 3) {
         limit_warning_count(warning, schedule_payer(schedule)->id, "max_waiting_bytes_per_client", client_limit);
         return false;
     }
-    if (outboxes->alarms.labelled_bytes > outboxes->alarms.bytes + limit / 4 * 3 &&
+    if (outboxes->labelled_bytes > all_alarms(schedule)->active.bytes + limit / 4 * 3 &&
         !turns_is_anybody_online(schedule)) {
         limit_warning_count(warning, schedule_payer(schedule)->id, "max_waiting_bytes", limit);
         return false;

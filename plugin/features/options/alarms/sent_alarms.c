@@ -15,15 +15,15 @@ enum { MAX_UNSAVED = 20000 };
 /* ---- the tables ---- */
 
 static struct sent_alarm *look_up(const struct map *map, const struct schedule *schedule, uint64_t hash) {
-    return schedule->sent_alarms == NULL ? NULL : schedule_map_get(map, schedule, hash);
+    return schedule_alarms(schedule)->sent == NULL ? NULL : schedule_map_get(map, schedule, hash);
 }
 
 struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t key) {
-    return look_up(&schedule->outboxes->sent.by_key, schedule, key);
+    return look_up(&all_alarms(schedule)->sent.by_key, schedule, key);
 }
 
 struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key) {
-    struct sent_alarm *sent = schedule->n_denied == 0 ? NULL : sent_alarms_find(schedule, key);
+    struct sent_alarm *sent = schedule_alarms(schedule)->n_denied == 0 ? NULL : sent_alarms_find(schedule, key);
     return sent != NULL && sent->state == SENT_DENIED ? sent : NULL;
 }
 
@@ -42,14 +42,14 @@ static void unlink_topic(struct sent_alarm *sent, struct map *by_topic) {
 }
 
 void sent_alarms_report(const struct sent_alarm *sent) {
-    const struct alarm_observer *observer = &sent->schedule->outboxes->observer;
+    const struct alarm_observer *observer = &all_alarms(sent->schedule)->observer;
     if (observer->on_sent != NULL) {
         observer->on_sent(observer->user, sent);
     }
 }
 
 void sent_alarms_report_all(const struct schedule *schedule) {
-    for (const struct sent_alarm *sent = schedule->sent_alarms; sent != NULL; sent = sent->next_sibling) {
+    for (const struct sent_alarm *sent = schedule_alarms(schedule)->sent; sent != NULL; sent = sent->next_sibling) {
         sent_alarms_report(sent);
     }
 }
@@ -72,7 +72,7 @@ struct sent_alarm *sent_alarms_find_kept(const struct pending *copy) {
 /* Replace the alarm of a key. The caller must append the new one to the list of its state. NULL: out of memory. */
 static struct sent_alarm *add(struct schedule *schedule, enum sent_state state, const struct throttle_ticket *ticket,
                               struct deferred_message *message) {
-    struct sent_alarms *all = &schedule->outboxes->sent;
+    struct sent_alarms *all = &all_alarms(schedule)->sent;
     struct sent_alarm *sent = malloc(sizeof *sent);
     const uint64_t key = key_of(ticket, message);
     sent_alarms_drop(sent_alarms_find(schedule, key));
@@ -83,7 +83,7 @@ static struct sent_alarm *add(struct schedule *schedule, enum sent_state state, 
     *sent = (struct sent_alarm){.schedule = schedule, .ticket = *ticket, .message = message, .state = state};
     sent->ticket.key = key;
     schedule_map_set(&all->by_key, schedule, key, sent);
-    DL_APPEND2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
+    DL_APPEND2(schedule_alarms(schedule)->sent, sent, prev_sibling, next_sibling);
     if (ticket->label == LABEL_NONE && (schedule_has_per(schedule) || ticket->is_detached)) {
         link_topic(sent, &all->by_topic);
     }
@@ -96,15 +96,15 @@ void sent_alarms_drop(struct sent_alarm *sent) {
         return;
     }
     struct schedule *schedule = sent->schedule;
-    struct sent_alarms *all = &schedule->outboxes->sent;
+    struct sent_alarms *all = &all_alarms(schedule)->sent;
     switch (sent->state) {
     case SENT_RESTORED:
-        DL_DELETE(schedule->alarm_outbox->restored, sent);
+        DL_DELETE(client_alarms(schedule->alarm_outbox)->restored, sent);
         deferred_message_unref(sent->message);
         break;
     case SENT_DENIED:
-        DL_DELETE(schedule->outboxes->denied.lists[sent->n_denials - 1], sent);
-        schedule->n_denied--;
+        DL_DELETE(all_alarms(schedule)->denied.lists[sent->n_denials - 1], sent);
+        schedule_alarms(schedule)->n_denied--;
         deferred_message_unref(sent->message);
         break;
     case SENT_UNSAVED:
@@ -120,13 +120,13 @@ void sent_alarms_drop(struct sent_alarm *sent) {
         unlink_topic(sent, &all->by_topic);
     }
     schedule_map_set(&all->by_key, schedule, sent->ticket.key, NULL);
-    DL_DELETE2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
+    DL_DELETE2(schedule_alarms(schedule)->sent, sent, prev_sibling, next_sibling);
     free(sent);
 }
 
 void sent_alarms_detach(struct sent_alarm *sent) {
     struct schedule *schedule = sent->schedule;
-    struct sent_alarms *all = &schedule->outboxes->sent;
+    struct sent_alarms *all = &all_alarms(schedule)->sent;
     const uint64_t old_key = sent->ticket.key, key = detached_key(old_key, sent->message);
     if (!map_reserve(&all->by_key) || !map_reserve(&all->by_topic) || sent_alarms_find(schedule, key) != NULL) {
         return;
@@ -141,7 +141,7 @@ void sent_alarms_detach(struct sent_alarm *sent) {
 }
 
 void sent_alarms_retire(const struct schedule *schedule, uint64_t topic_hash) {
-    const struct sent_alarms *all = &schedule->outboxes->sent;
+    const struct sent_alarms *all = &all_alarms(schedule)->sent;
     sent_alarms_drop(sent_alarms_find(schedule, topic_hash));
     for (struct sent_alarm *sent; (sent = look_up(&all->by_topic, schedule, topic_hash)) != NULL;) {
         sent_alarms_drop(sent);
@@ -160,7 +160,7 @@ static bool may_have_second_subscription(const struct session *session) {
  * may have none, and persist-sqlite loses all tags. Such an alarm is kept while it stands. */
 static bool may_lose_prefix(const struct schedule *schedule) {
     return schedule->group == NULL && schedule_prefix(schedule) != NULL &&
-           (schedule->options->has_becomes || schedule->outboxes->sent.saves->keeps_removed) &&
+           (schedule->options->has_becomes || all_alarms(schedule)->sent.saves->keeps_removed) &&
            may_have_second_subscription(schedule_payer(schedule));
 }
 
@@ -189,10 +189,10 @@ static void end_unsaved(struct sent_alarms *all, struct sent_alarm *sent) {
 
 /* Drop the alarms that are saved, and the oldest at a limit: their clients have most likely read them. Unsaved alarms
  * may use half of the memory that deferred messages leave free. */
-static void trim(struct outboxes *outboxes) {
-    struct sent_alarms *all = &outboxes->sent;
-    const struct throttle_budget *budget = &outboxes->host.all;
-    struct limit_warning *warning = &outboxes->warnings.of[LIMIT_SENT_NOT_KEPT];
+static void trim(struct all_alarms *alarms) {
+    struct sent_alarms *all = &alarms->sent;
+    const struct throttle_budget *budget = &alarms->outboxes->host.all;
+    struct limit_warning *warning = &alarms->outboxes->warnings.of[LIMIT_SENT_NOT_KEPT];
     while (all->saves != NULL && all->unsaved != NULL && all->unsaved->save != all->saves->number) {
         end_unsaved(all, all->unsaved);
     }
@@ -209,14 +209,14 @@ static void trim(struct outboxes *outboxes) {
     }
 }
 
-void sent_alarms_tick(struct outboxes *outboxes) {
-    if (outboxes->sent.unsaved == NULL) {
+void sent_alarms_tick(struct all_alarms *alarms) {
+    if (alarms->sent.unsaved == NULL) {
         return;
     }
-    if (outboxes->sent.saves != NULL) {
-        (void)broker_saves_look(outboxes->sent.saves);
+    if (alarms->sent.saves != NULL) {
+        (void)broker_saves_look(alarms->sent.saves);
     }
-    trim(outboxes);
+    trim(alarms);
 }
 
 /* Check whether the broker has saved its queues. A save from before this delivery lacks the message. If it were noticed
@@ -235,14 +235,14 @@ static bool may_be_mistaken(const struct pending *copy) {
 }
 
 static bool is_worth_keeping(const struct pending *copy) {
-    return (copy->schedule->outboxes->sent.saves != NULL && copy->ticket.label != LABEL_REPEATED) ||
+    return (all_alarms(copy->schedule)->sent.saves != NULL && copy->ticket.label != LABEL_REPEATED) ||
            may_be_mistaken(copy);
 }
 
 /* NULL: out of memory. */
 static struct sent_alarm *add_unsaved(struct schedule *schedule, const struct throttle_ticket *ticket,
                                       struct deferred_message *message) {
-    struct sent_alarms *all = &schedule->outboxes->sent;
+    struct sent_alarms *all = &all_alarms(schedule)->sent;
     struct sent_alarm *sent = add(schedule, SENT_UNSAVED, ticket, message);
     if (sent != NULL) {
         sent->save = all->saves == NULL ? 0 : all->saves->number;
@@ -255,7 +255,7 @@ static struct sent_alarm *add_unsaved(struct schedule *schedule, const struct th
 }
 
 void sent_alarms_merge(struct schedule *schedule, const struct schedule *from) {
-    for (const struct sent_alarm *sent = from->sent_alarms; sent != NULL; sent = sent->next_sibling) {
+    for (const struct sent_alarm *sent = schedule_alarms(from)->sent; sent != NULL; sent = sent->next_sibling) {
         if (sent->state == SENT_UNSAVED && !sent->is_only_for_doubt &&
             sent_alarms_find(schedule, sent->ticket.key) == NULL) {
             (void)add_unsaved(schedule, &sent->ticket, sent->message);
@@ -272,8 +272,8 @@ static bool is_replaced(const struct pending *copy) {
 
 void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     struct schedule *schedule = copy->schedule;
-    struct outboxes *outboxes = schedule->outboxes;
-    struct sent_alarms *all = &outboxes->sent;
+    struct all_alarms *alarms = all_alarms(schedule);
+    struct sent_alarms *all = &alarms->sent;
     if (!schedule->has_alarms || qos == 0 || !is_worth_keeping(copy) || copy->has_ended || is_replaced(copy)) {
         return;
     }
@@ -285,19 +285,19 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     }
     struct sent_alarm *sent = copy->message == NULL ? NULL : add_unsaved(schedule, &copy->ticket, copy->message);
     if (sent == NULL) {
-        limit_warning_few_bytes(&outboxes->warnings, LIMIT_SENT_NOT_KEPT, session->id, schedule->budget,
-                                &outboxes->host.all);
+        limit_warning_few_bytes(&alarms->outboxes->warnings, LIMIT_SENT_NOT_KEPT, session->id, schedule->budget,
+                                &alarms->outboxes->host.all);
         return;
     }
     sent->identity = may_be_mistaken(copy) ? copy->handover.identity : 0;
-    trim(outboxes);
+    trim(alarms);
 }
 
 /* ---- after a denial ---- */
 
 bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ticket *ticket,
                              struct deferred_message *message, unsigned n_denials, uint64_t due_ms) {
-    struct denied_alarms *denied = &schedule->outboxes->denied;
+    struct denied_alarms *denied = &all_alarms(schedule)->denied;
     struct deferred_message *packed = deferred_message_pack(message, &denied->messages);
     struct sent_alarm *sent = packed == NULL ? NULL : add(schedule, SENT_DENIED, ticket, packed);
     if (sent == NULL) {
@@ -307,8 +307,8 @@ bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ti
     sent->n_denials = n_denials;
     sent->due_ms = due_ms;
     DL_APPEND(denied->lists[n_denials - 1], sent);
-    schedule->n_denied++;
-    charge_set(&sent->charge, &schedule->denied, sent_alarms_bytes(schedule, packed), 0);
+    schedule_alarms(schedule)->n_denied++;
+    charge_set(&sent->charge, &schedule_alarms(schedule)->denied, sent_alarms_bytes(schedule, packed), 0);
     return true;
 }
 
@@ -321,7 +321,7 @@ bool sent_alarms_restore(struct schedule *schedule, const struct throttle_ticket
         deferred_message_unref(message);
         return false;
     }
-    DL_APPEND(schedule->alarm_outbox->restored, sent);
+    DL_APPEND(client_alarms(schedule->alarm_outbox)->restored, sent);
     return true;
 }
 
@@ -335,7 +335,7 @@ void sent_alarms_repeat(struct sent_alarm *sent) {
 
 /* If memory runs out, the rest waits for the next connection. */
 void sent_alarms_resend(struct outbox *outbox) {
-    while (outbox->restored != NULL && pending_reserve(outbox->outboxes)) {
-        sent_alarms_repeat(outbox->restored);
+    while (client_alarms(outbox)->restored != NULL && pending_reserve(outbox->outboxes)) {
+        sent_alarms_repeat(client_alarms(outbox)->restored);
     }
 }

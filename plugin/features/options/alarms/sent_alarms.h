@@ -32,12 +32,12 @@
 #ifndef PLUGIN_SENT_ALARMS_H
 #define PLUGIN_SENT_ALARMS_H
 
-#include "plugin/features/options/outbox/pending.h"
+#include "plugin/features/options/alarms/alarm_parts.h"
 
 /* The state says which list has the alarm, and how it holds its message. It never changes. */
 enum sent_state {
     SENT_UNSAVED,  /* in sent_alarms.unsaved; the message is pinned */
-    SENT_RESTORED, /* in outbox.restored; the message is a reference */
+    SENT_RESTORED, /* in client_alarms.restored; the message is a reference */
     SENT_DENIED,   /* in denied_alarms.lists; the message is a reference */
 };
 
@@ -56,7 +56,7 @@ struct sent_alarm {
     };
     uint64_t due_ms;                                  /* SENT_DENIED: when it is tried again */
     struct sent_alarm *prev, *next;                   /* utlist: the list of its state */
-    struct sent_alarm *prev_sibling, *next_sibling;   /* utlist: schedule->sent_alarms */
+    struct sent_alarm *prev_sibling, *next_sibling;   /* utlist: schedule_alarms.sent */
     struct sent_alarm *prev_of_topic, *next_of_topic; /* utlist: a value of sent_alarms.by_topic */
 };
 
@@ -118,6 +118,6 @@ void sent_alarms_retire(const struct schedule *schedule, uint64_t topic_hash);
 
 /* Forget the alarms that the broker has saved, and those that deferred messages leave no room for. Call this at
  * TICK. */
-void sent_alarms_tick(struct outboxes *outboxes);
+void sent_alarms_tick(struct all_alarms *alarms);
 
 #endif

@@ -18,7 +18,7 @@ struct schedule *group_merge_leave(const struct subscription *member) {
     struct section *group = member->section;
     struct schedule *schedule = group->share.schedule;
     if (schedule != NULL && group->n_members == 1) { /* the group ends with this member, so detach its schedule */
-        schedule->is_moving = true;
+        scheduling(schedule)->is_moving = true;
         group->share.schedule = NULL;
     }
     return schedule;
@@ -49,7 +49,7 @@ bool schedule_add_heir(struct schedule *schedule, struct section *group) {
     struct heir *heir = malloc(sizeof *heir);
     if (heir != NULL) {
         heir->group = group;
-        LL_PREPEND(schedule->heirs, heir);
+        LL_PREPEND(scheduling(schedule)->heirs, heir);
     }
     return heir != NULL;
 }
@@ -66,14 +66,14 @@ static void warn_not_merged(struct schedule *schedule, uint64_t n) {
 
 /* The last member of `from` has joined `schedule`, which now has the watchdogs to hand out. */
 static void take_over_heirs(struct schedule *schedule, struct schedule *from) {
-    schedule->has_unreadable |= from->has_unreadable;
-    LL_CONCAT(from->heirs, schedule->heirs);
-    schedule->heirs = from->heirs;
-    from->heirs = NULL;
+    scheduling(schedule)->has_unreadable |= scheduling(from)->has_unreadable;
+    LL_CONCAT(scheduling(from)->heirs, scheduling(schedule)->heirs);
+    scheduling(schedule)->heirs = scheduling(from)->heirs;
+    scheduling(from)->heirs = NULL;
 }
 
 static void merge_keys(struct schedule *schedule, struct schedule *from, enum move_cause cause) {
-    const bool may_divide = cause == MOVE_NEW_RULES && !from->is_moving && has_watchdogs(from->options);
+    const bool may_divide = cause == MOVE_NEW_RULES && !scheduling(from)->is_moving && has_watchdogs(from->options);
     if (cause == MOVE_NEW_USER && alarm_memory_is_used(schedule->throttle)) {
         alarm_memory_merge_forgetting(schedule->throttle, from->throttle, deferred_message_ref, (uint64_t)clock_ms());
     } else if (may_divide && schedule_add_heir(from, schedule->group)) {
@@ -81,7 +81,7 @@ static void merge_keys(struct schedule *schedule, struct schedule *from, enum mo
     } else {
         throttle_merge(schedule->throttle, from->throttle, deferred_message_ref);
     }
-    if (from->is_moving) {
+    if (scheduling(from)->is_moving) {
         take_over_heirs(schedule, from);
     }
 }
@@ -89,16 +89,17 @@ static void merge_keys(struct schedule *schedule, struct schedule *from, enum mo
 /* Copy the keys and owed messages of another group's schedule, once for all members that move between two TICKs. The
  * members may not be allowed to read them all. That is harmless, because rules check each copy. */
 static void merge(struct schedule *schedule, struct schedule *from, enum move_cause cause) {
-    const bool is_repeated = schedule->merged_from == from->number && schedule->merged_at == from->scheduler->n_ticks;
-    const bool brings_watchdogs = from->is_moving && from->heirs != NULL;
+    const bool is_repeated = scheduling(schedule)->merged_from == scheduling(from)->number &&
+                             scheduling(schedule)->merged_at == schedule_scheduler(from)->n_ticks;
+    const bool brings_watchdogs = scheduling(from)->is_moving && scheduling(from)->heirs != NULL;
     if (is_repeated && !brings_watchdogs) {
         return;
     }
-    schedule->edits.n_intakes++;
-    schedule->merged_from = from->number;
-    schedule->merged_at = from->scheduler->n_ticks;
+    scheduling(schedule)->edits.n_intakes++;
+    scheduling(schedule)->merged_from = scheduling(from)->number;
+    scheduling(schedule)->merged_at = schedule_scheduler(from)->n_ticks;
     /* A moving schedule ends after the merge. Leave its keys out of the count, so that their copies fit the limit. */
-    const size_t n_ending = from->is_moving ? throttle_n_keys(from->throttle) : 0;
+    const size_t n_ending = scheduling(from)->is_moving ? throttle_n_keys(from->throttle) : 0;
     const uint64_t n_before = n_beyond_limit(schedule);
     schedule->outboxes->host.all.n_topics -= n_ending;
     merge_keys(schedule, from, cause);
@@ -129,12 +130,12 @@ static void make_room(struct outboxes *outboxes, const struct section **donor) {
 
 bool group_merge_watchdog(const struct schedule *from, uint64_t key, struct section *group,
                           const struct section **donor) {
-    struct schedule *schedule = scheduler_get(from->scheduler, group->members);
+    struct schedule *schedule = scheduler_get(schedule_scheduler(from), group->members);
     if (schedule == NULL) {
         return false;
     }
     make_room(schedule->outboxes, donor);
-    schedule->edits.n_intakes++;
+    scheduling(schedule)->edits.n_intakes++;
     const uint64_t n_before = n_beyond_limit(schedule);
     const bool is_copied = throttle_merge_key(schedule->throttle, from->throttle, key, deferred_message_ref);
     warn_not_merged(schedule, n_beyond_limit(schedule) - n_before);
@@ -147,15 +148,16 @@ void group_merge_join(struct schedule *schedule, struct section *group, enum mov
     if (schedule == NULL || group->share.schedule == schedule) {
         return;
     }
-    if (group->members == NULL || !schedule->is_moving || group->share.schedule != NULL) {
-        struct schedule *joined = group->members == NULL ? NULL : scheduler_get(schedule->scheduler, group->members);
+    if (group->members == NULL || !scheduling(schedule)->is_moving || group->share.schedule != NULL) {
+        struct schedule *joined =
+            group->members == NULL ? NULL : scheduler_get(schedule_scheduler(schedule), group->members);
         if (joined != NULL) {
             merge(joined, schedule, cause);
         }
-        if (joined != NULL && schedule->is_moving) {
+        if (joined != NULL && scheduling(schedule)->is_moving) {
             sent_alarms_merge(joined, schedule);
         }
-        if (schedule->is_moving) {
+        if (scheduling(schedule)->is_moving) {
             schedule_end(schedule);
         }
         return;
@@ -167,7 +169,7 @@ void group_merge_join(struct schedule *schedule, struct section *group, enum mov
         }
         schedule_report_all(schedule);
     }
-    schedule->is_moving = false;
+    scheduling(schedule)->is_moving = false;
     group->share.schedule = schedule;
     schedule_charge(schedule, schedule_payer(schedule));
     turns_enlist(schedule);

@@ -44,7 +44,7 @@ static bool hand_out(void *user, uint64_t key, const void *message) {
     struct schedule *schedule = split->schedule;
     const struct mosquitto_evt_acl_check check = deferred_message_check(message, deferred_message_payload(message));
     bool is_taken = false;
-    for (const struct heir *heir = schedule->heirs; heir != NULL; heir = heir->next) {
+    for (const struct heir *heir = scheduling(schedule)->heirs; heir != NULL; heir = heir->next) {
         if (heir->group != schedule->group && group_may_read(heir->group, split->permissions, &check)) {
             is_taken |= group_merge_watchdog(schedule, key, heir->group, &split->donor);
         }
@@ -52,7 +52,7 @@ static bool hand_out(void *user, uint64_t key, const void *message) {
     if (group_may_read(schedule->group, split->permissions, &check)) {
         return false;
     }
-    schedule->has_unreadable |= !is_taken;
+    scheduling(schedule)->has_unreadable |= !is_taken;
     return is_taken;
 }
 
@@ -63,7 +63,7 @@ static void report_dropped(void *user, uint64_t key) {
 
 /* If all members have moved to the same group, that is the only heir. */
 static bool is_divided(const struct schedule *schedule) {
-    const struct heir *heir = schedule->heirs;
+    const struct heir *heir = scheduling(schedule)->heirs;
     while (heir != NULL && heir->group == schedule->group) {
         heir = heir->next;
     }
@@ -79,9 +79,9 @@ static void hand_out_all(struct schedule *schedule, struct split *split) {
 }
 
 static void finish(struct schedule *schedule, struct split *split) {
-    const bool has_all_heirs = !schedule->has_unreadable || add_siblings(schedule);
+    const bool has_all_heirs = !scheduling(schedule)->has_unreadable || add_siblings(schedule);
     if (is_divided(schedule)) {
-        schedule->has_unreadable = !has_all_heirs;
+        scheduling(schedule)->has_unreadable = !has_all_heirs;
     }
     hand_out_all(schedule, split);
 }
@@ -126,6 +126,6 @@ void group_split_restored(const struct section *section, struct permissions *per
                           const struct mosquitto_evt_acl_check *check) {
     struct schedule *schedule = section->share.schedule;
     if (schedule != NULL && schedule->has_alarms && !group_may_read(section, permissions, check)) {
-        schedule->has_unreadable = true;
+        scheduling(schedule)->has_unreadable = true;
     }
 }

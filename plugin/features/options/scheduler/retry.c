@@ -73,14 +73,14 @@ static void review(struct outbox *outbox, uint64_t now_ms) {
     outbox_wake(outbox);
 }
 
-void retry_review(struct outboxes *outboxes, uint64_t now_ms) {
-    if (now_ms < outboxes->reviewed_ms + RETRY_REVIEW_MS) {
+void retry_review(struct scheduler *scheduler, uint64_t now_ms) {
+    if (now_ms < scheduler->reviewed_ms + RETRY_REVIEW_MS) {
         return;
     }
-    outboxes->reviewed_ms = now_ms;
-    denied_alarms_retry(outboxes, now_ms);
+    scheduler->reviewed_ms = now_ms;
+    denied_alarms_retry(&scheduler->alarms, now_ms);
     struct outbox *outbox, *next;
-    DL_FOREACH_SAFE2(outboxes->to_review, outbox, next, next_review) {
+    DL_FOREACH_SAFE2(scheduler->outboxes.to_review, outbox, next, next_review) {
         review(outbox, now_ms);
     }
 }

@@ -9,12 +9,12 @@
 #ifndef PLUGIN_RETRY_H
 #define PLUGIN_RETRY_H
 
-#include "plugin/features/options/outbox/outbox.h"
+#include "plugin/features/options/scheduler/scheduler.h"
 
 enum { RETRY_REVIEW_MS = 100 };
 
 /* Retry the copies that are overdue, and the denied alarms that are due. Call this at each TICK; it acts once in
  * RETRY_REVIEW_MS. */
-void retry_review(struct outboxes *outboxes, uint64_t now_ms);
+void retry_review(struct scheduler *scheduler, uint64_t now_ms);
 
 #endif

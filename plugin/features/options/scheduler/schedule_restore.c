@@ -16,7 +16,7 @@
 
 static enum restore_outcome restore_due(struct schedule *schedule, const struct subscription *subscription,
                                         struct throttle_message *message, const struct saved_progress *progress) {
-    struct scheduler *scheduler = schedule->scheduler;
+    struct scheduler *scheduler = schedule_scheduler(schedule);
     struct throttle_ticket ticket;
     throttle_restore_due(schedule->throttle, message, scheduler->now_ms, &ticket);
     ticket.is_event |= progress->is_event;
@@ -57,7 +57,7 @@ static enum restore_outcome restore_due(struct schedule *schedule, const struct 
  * that newer ones have outdated, so nothing may follow an end, and no alarm may outlive it. false: out of memory. */
 static bool restore_labelled(struct schedule *schedule, struct throttle_message *message,
                              const struct saved_progress *progress) {
-    struct scheduler *scheduler = schedule->scheduler;
+    struct scheduler *scheduler = schedule_scheduler(schedule);
     const uint64_t id = progress->alarm.id;
     if (labels_has_end(schedule, id)) {
         return true;
@@ -107,7 +107,7 @@ static enum restore_outcome restore_resolving(struct schedule *schedule, struct 
 
 static enum restore_outcome restore_deferred(struct schedule *schedule, struct throttle_message *message,
                                              const struct throttle_saved *saved) {
-    struct scheduler *scheduler = schedule->scheduler;
+    struct scheduler *scheduler = schedule_scheduler(schedule);
     struct throttle_ticket ticket;
     switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, saved, &ticket)) {
     case THROTTLE_NOT_DEFERRABLE:

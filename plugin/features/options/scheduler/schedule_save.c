@@ -42,7 +42,7 @@ static void save_pending(const struct pending *list, const struct saving *saving
 
 void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_save_fn *save, void *user) {
     struct saving saving = {save, user};
-    for (const struct sent_alarm *s = schedule->sent_alarms; s != NULL; s = s->next_sibling) {
+    for (const struct sent_alarm *s = schedule_alarms(schedule)->sent; s != NULL; s = s->next_sibling) {
         /* Skip a restored alarm whose key has a newer pending alarm. A restart could reverse their order. */
         if (s->state == SENT_DENIED ||
             (s->state == SENT_RESTORED && pending_newest_own(schedule, s->ticket.key) == NULL)) {
@@ -52,10 +52,10 @@ void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_sa
     save_pending(schedule->copies.handed, &saving);
     save_pending(schedule->copies.unsent, &saving);
     throttle_save(schedule->throttle, now_ms, save_deferred, &saving);
-    for (const struct alarm *alarm = schedule->alarms; alarm != NULL; alarm = alarm->next_sibling) {
+    for (const struct alarm *alarm = schedule_alarms(schedule)->active; alarm != NULL; alarm = alarm->next_sibling) {
         save(user, &(struct saved_deferral){.message = alarm->message, .alarm = alarm});
     }
-    for (const struct rollback *each = schedule->rollbacks; each != NULL; each = each->next_sibling) {
+    for (const struct rollback *each = schedule_alarms(schedule)->rollbacks; each != NULL; each = each->next_sibling) {
         if (each->phase == ROLLBACK_HAPPENED) { /* the broker saves the retained messages of the others now */
             save(user, &(struct saved_deferral){.message = each->message, .rollback = each});
         }

@@ -75,7 +75,7 @@ static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_ch
     } else if (check->qos == 2 || outbox->outboxes->upgrade == QOS_UPGRADE_ON) {
         /* The message may be waiting for PUBCOMP. Its PUBREL is then in flight without MESSAGE_OUT, so silence does
          * not prove an empty queue. */
-        outbox->outboxes->returning.may_have_inflight = true;
+        scheduler_of(outbox->outboxes)->returning.may_have_inflight = true;
     }
 }
 
@@ -86,7 +86,7 @@ static bool may_merge_copies(const struct mosquitto *client) {
 }
 
 static void note_read(struct outbox *outbox, const struct mosquitto_evt_acl_check *check, uint64_t event) {
-    struct last_read *last = &outbox->watch.last_read;
+    struct last_read *last = &client_scheduling(outbox)->last_read;
     outbox->outboxes->n_reads++;
     if (last->topic != check->topic || last->event != event) {
         *last = (struct last_read){.topic = check->topic, .event = event};
@@ -105,7 +105,7 @@ void traffic_expect_replays(struct scheduler *scheduler) {
 }
 
 void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl_check *check, uint64_t order) {
-    struct outbox *returning = scheduler->outboxes.returning.outbox;
+    struct outbox *returning = scheduler->returning.outbox;
     bool is_listed = returning != NULL && !quirk_is_registered(check->client) &&
                      strcmp(returning->session->id, mosquitto_client_id(check->client)) == 0;
     struct outbox *outbox = is_listed ? returning : find_outbox(scheduler, check->client);
@@ -186,7 +186,7 @@ static uint64_t order_before(const struct outbox *outbox, const char *topic) {
      * landmark. */
     const struct landmark *newest = &outbox->watch.estimate.newest;
     const struct landmark *landmark =
-        newest->topic == topic ? newest : landmarks_place(&outbox->outboxes->landmarks, topic);
+        newest->topic == topic ? newest : landmarks_place(&scheduler_of(outbox->outboxes)->landmarks, topic);
     return landmark->topic == topic ? landmark->order : 0;
 }
 
@@ -259,8 +259,8 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
         return false;
     }
     /* Any message that leaves may count as in flight, even a queued one with QoS 0 (docs/internals/broker.md, F91). */
-    outbox->outboxes->returning.may_have_inflight = true;
-    outbox->watch.last_read.has_left |= event->topic == outbox->watch.last_read.topic;
+    scheduler_of(outbox->outboxes)->returning.may_have_inflight = true;
+    client_scheduling(outbox)->last_read.has_left |= event->topic == client_scheduling(outbox)->last_read.topic;
     struct pending *equal = find_equal(outbox, event);
     struct pending *pending = find_leaving(equal, event, departure.prefix_tag);
     if (event->qos == 0) {
@@ -299,7 +299,7 @@ static void change_connection(struct session *session, const struct mosquitto *c
         if (schedule != NULL && is_broken) {
             throttle_lost_since(schedule->throttle, dead_since_ms(client), schedule_receiver(session));
         }
-        for (; schedule != NULL; schedule = schedule->predecessor) {
+        for (; schedule != NULL; schedule = scheduling(schedule)->predecessor) {
             filter_change_check_deserted(schedule);
             turns_enlist(schedule);
         }
@@ -318,12 +318,12 @@ void traffic_returning(struct scheduler *scheduler, struct session *session) {
     confirm_expect_listing(outbox);
     queue_estimate_reset(&outbox->watch.estimate, ESTIMATE_KNOWN);
     outbox->watch.replays_read_ms = 0;
-    outbox->outboxes->returning = (struct returning_client){.outbox = outbox};
+    scheduler_of(outbox->outboxes)->returning = (struct returning_client){.outbox = outbox};
 }
 
 /* End the listing of a client's queue. Returns false if the client was not returning. */
 static bool end_listing(const struct outbox *outbox) {
-    struct returning_client *returning = &outbox->outboxes->returning;
+    struct returning_client *returning = &scheduler_of(outbox->outboxes)->returning;
     if (returning->outbox != outbox) {
         return false;
     }
@@ -336,7 +336,7 @@ static bool end_listing(const struct outbox *outbox) {
  * message is in flight, the queue is empty, and all copies are lost. */
 static void lose_unlisted(struct outbox *outbox) {
     const bool was_listed = end_listing(outbox);
-    const bool is_empty = was_listed && !outbox->outboxes->returning.may_have_inflight;
+    const bool is_empty = was_listed && !scheduler_of(outbox->outboxes)->returning.may_have_inflight;
     for (struct pending *pending = pending_last_handed(outbox), *before; pending != NULL; pending = before) {
         before = pending_handed_before(pending);
         if (is_empty || pending->handover.evidence == PENDING_UNLISTED) {
@@ -372,5 +372,6 @@ void traffic_disconnected(struct session *session, const struct mosquitto *clien
 
 void traffic_end(struct outbox *outbox) {
     const bool was_returning = end_listing(outbox);
+    INVARIANT(client_alarms(outbox)->active.bytes == 0 && client_alarms(outbox)->rollbacks.bytes == 0);
     confirm_end(outbox, !outbox->session->is_offline && !was_returning);
 }

@@ -48,7 +48,7 @@ void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_m
 /* Remember when a message was published (landmarks.h). Call this at MESSAGE_IN. `order` is as for traffic_allowed. */
 static inline void traffic_published(struct scheduler *scheduler, const char *topic, uint64_t order) {
     if (scheduler->outboxes.to_review != NULL) {
-        *landmarks_place(&scheduler->outboxes.landmarks, topic) = (struct landmark){topic, order};
+        *landmarks_place(&scheduler->landmarks, topic) = (struct landmark){topic, order};
     }
 }
 

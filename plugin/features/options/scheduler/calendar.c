@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/outbox/calendar.h"
+#include "plugin/features/options/scheduler/calendar.h"
 
 #include <utlist.h>
 

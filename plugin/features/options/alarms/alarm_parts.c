@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/features/options/alarms/alarm_parts.h"
+
+#include "filter/base/hash.h"
+#include "plugin/core/broker/invariant.h"
+
+void all_alarms_init(struct all_alarms *alarms, struct outboxes *outboxes) {
+    alarms->outboxes = outboxes;
+    sf_hash_make_key(alarms->active.seed);
+}
+
+void all_alarms_deinit(struct all_alarms *alarms) {
+    struct active_alarms *active = &alarms->active;
+    live_message_clear(&active->live);
+    INVARIANT(active->n == 0 && active->bytes == 0 && active->messages.waiting_bytes == 0);
+    INVARIANT(alarms->denied.messages.waiting_bytes == 0);
+    map_deinit(&active->by_key);
+    map_deinit(&active->by_id);
+    map_deinit(&active->by_topic);
+    map_deinit(&alarms->rollbacks.by_topic);
+    map_deinit(&alarms->sent.by_key);
+    map_deinit(&alarms->sent.by_topic);
+}
+
+void all_alarms_reset_counters(struct all_alarms *alarms) {
+    alarms->denied.n_given_up = 0;
+    alarms->active.n_untracked = 0;
+    alarms->active.n_forgotten = 0;
+}
+
+void schedule_alarms_init(struct schedule *schedule, struct all_alarms *alarms) {
+    struct schedule_alarms *part = schedule_alarms(schedule);
+    part->all = alarms;
+    part->denied.of_all = &alarms->denied.bytes;
+    part->mark_epoch = 1;
+    if (schedule->alarm_outbox != NULL) {
+        struct client_alarms *client = client_alarms(schedule->alarm_outbox);
+        client->active.of_all = &alarms->active.bytes;
+        client->rollbacks.of_all = &alarms->rollbacks.bytes;
+    }
+}
