@@ -23,7 +23,7 @@ enum alarm_phase {
 };
 
 struct alarm {
-    struct schedule *schedule;
+    struct feed *feed;
     uint64_t id;
     int64_t since_s; /* when it was raised, as from time() */
     enum alarm_phase phase;
@@ -36,7 +36,7 @@ struct alarm {
     struct charge charge;
 
     struct alarm *prev, *next;                   /* utlist: active_alarms.list */
-    struct alarm *prev_sibling, *next_sibling;   /* utlist: schedule_alarms.active */
+    struct alarm *prev_sibling, *next_sibling;   /* utlist: feed_alarms.active */
     struct alarm *prev_of_topic, *next_of_topic; /* utlist: a value of active_alarms.by_topic */
     struct alarm *prev_with_per, *next_with_per; /* utlist: client_alarms.with_per; prev NULL: not in it */
 };
@@ -49,35 +49,35 @@ void alarm_write_id(uint64_t id, char text_out[ALARM_ID_BYTES]);
 
 /* The ID of the alarm that a message raises for a key. Subscriptions with the same filter get the same ID, so that
  * redundant pagers agree. An equal later message has another number, and so gives another ID. */
-uint64_t alarm_make_id(const struct schedule *schedule, uint64_t key, const struct deferred_message *message);
+uint64_t alarm_make_id(const struct feed *feed, uint64_t key, const struct deferred_message *message);
 
 /* A new reference to a packed copy of a message, which counts against no limit by itself. Calls with the same `number`
  * share one. NULL: out of memory. */
 struct deferred_message *alarm_pack(struct all_alarms *alarms, const struct mosquitto_evt_acl_check *check,
                                     uint64_t number) __attribute__((warn_unused_result));
 
-/* Like alarm_pack, for a message from schedule_describe. */
+/* Like alarm_pack, for a message from feed_describe. */
 struct deferred_message *alarm_pack_live(struct all_alarms *alarms, const struct throttle_message *message)
     __attribute__((warn_unused_result));
 
 /* ---- finding ---- */
 
 /* NULL: there is none. */
-struct alarm *alarm_of_key(const struct schedule *schedule, uint64_t key);
-struct alarm *alarm_with_id(const struct schedule *schedule, uint64_t id);
+struct alarm *alarm_of_key(const struct feed *feed, uint64_t key);
+struct alarm *alarm_with_id(const struct feed *feed, uint64_t id);
 
 /* Any alarm whose message has this sample_topic, in constant time. NULL: there is none. */
-struct alarm *alarm_of_topic(const struct schedule *schedule, uint64_t topic_hash);
+struct alarm *alarm_of_topic(const struct feed *feed, uint64_t topic_hash);
 
 /* ---- changing ---- */
 
-/* The memory that an alarm of this schedule takes with this message. */
-size_t alarm_bytes(const struct schedule *schedule, const struct deferred_message *message);
+/* The memory that an alarm of this feed takes with this message. */
+size_t alarm_bytes(const struct feed *feed, const struct deferred_message *message);
 
-/* Whether the limits of the schedule's client, and those of all clients, allow `bytes` more. The alarm that crosses
+/* Whether the limits of the feed's client, and those of all clients, allow `bytes` more. The alarm that crosses
  * a limit still fits, so that a large one is not the first to go untracked. */
-bool alarm_fits_client(const struct schedule *schedule, size_t bytes);
-bool alarm_fits(const struct schedule *schedule, size_t bytes);
+bool alarm_fits_client(const struct feed *feed, size_t bytes);
+bool alarm_fits(const struct feed *feed, size_t bytes);
 
 /* Add a copy of `model`, even beyond the limits. Its members from topic_hash on must be zero. If the key has an alarm
  * already, the caller must end that one afterwards. The new alarm takes a reference to the message, and takes over
@@ -93,9 +93,9 @@ void alarm_set_message(struct alarm *alarm, struct deferred_message *message);
 /* Remove an alarm from the tables by key and by topic. Then call alarm_move or alarm_drop. */
 void alarm_unfile(struct alarm *alarm);
 
-/* Give an alarm to a schedule of the same client, or to its own, under a key that has no alarm there. It takes over
+/* Give an alarm to a feed of the same client, or to its own, under a key that has no alarm there. It takes over
  * `recovery`. false: out of memory, and nothing has changed. */
-bool alarm_move(struct alarm *alarm, struct schedule *schedule, uint64_t key, struct recovery *recovery)
+bool alarm_move(struct alarm *alarm, struct feed *feed, uint64_t key, struct recovery *recovery)
     __attribute__((warn_unused_result));
 
 /* Tell the alarm observer that the alarm has changed. */

@@ -28,13 +28,13 @@ void all_alarms_reset_counters(struct all_alarms *alarms) {
     alarms->active.n_forgotten = 0;
 }
 
-void schedule_alarms_init(struct schedule *schedule, struct all_alarms *alarms) {
-    struct schedule_alarms *part = schedule_alarms(schedule);
+void feed_alarms_init(struct feed *feed, struct all_alarms *alarms) {
+    struct feed_alarms *part = feed_alarms(feed);
     part->all = alarms;
     part->denied.of_all = &alarms->denied.bytes;
     part->mark_epoch = 1;
-    if (schedule->alarm_outbox != NULL) {
-        struct client_alarms *client = client_alarms(schedule->alarm_outbox);
+    if (feed->alarm_outbox != NULL) {
+        struct client_alarms *client = client_alarms(feed->alarm_outbox);
         client->active.of_all = &alarms->active.bytes;
         client->rollbacks.of_all = &alarms->rollbacks.bytes;
     }

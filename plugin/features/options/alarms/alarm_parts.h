@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * alarm_parts: what this directory keeps for each schedule, for each client, and for all clients. Read outbox.h first;
- * schedule.h explains the parts. Comments in the structs name the files that write each member.
+ * alarm_parts: what this directory keeps for each feed, for each client, and for all clients. Read outbox.h first;
+ * feed.h explains the parts. Comments in the structs name the files that write each member.
  */
 #ifndef PLUGIN_ALARM_PARTS_H
 #define PLUGIN_ALARM_PARTS_H
@@ -18,8 +18,8 @@ struct sent_alarm;
 struct sent_alarms {
     struct broker_saves *saves; /* NULL: there is no journal */
     uint64_t looked_at;         /* handover.order of the last copy that caused a look */
-    struct map by_key;          /* (schedule, key) -> its alarm */
-    struct map by_topic;        /* (schedule, topic hash) -> a list of alarms; only if its key is not that hash */
+    struct map by_key;          /* (feed, key) -> its alarm */
+    struct map by_topic;        /* (feed, topic hash) -> a list of alarms; only if its key is not that hash */
     struct sent_alarm *unsaved; /* the oldest first */
     size_t n_unsaved;
     struct account account; /* of the unsaved ones; their pinned messages add themselves */
@@ -27,9 +27,9 @@ struct sent_alarms {
 
 /* The active alarms of all clients (active.h). */
 struct active_alarms {
-    struct map by_key;   /* (schedule, key) -> its alarm */
-    struct map by_id;    /* (schedule, ID) -> its alarm */
-    struct map by_topic; /* (schedule, topic hash) -> a list of alarms; only with `per:` */
+    struct map by_key;   /* (feed, key) -> its alarm */
+    struct map by_id;    /* (feed, ID) -> its alarm */
+    struct map by_topic; /* (feed, topic hash) -> a list of alarms; only with `per:` */
     struct alarm *list;  /* the oldest first */
     struct alarm *walk;  /* the next one for listAlarms. It moves on if that alarm ends */
     size_t n;
@@ -42,7 +42,7 @@ struct active_alarms {
 
 /* The rollbacks of all clients (rollbacks.h). */
 struct rollbacks {
-    struct map by_topic;       /* (schedule, topic hash) -> its rollback */
+    struct map by_topic;       /* (feed, topic hash) -> its rollback */
     struct rollback *possible; /* those with ROLLBACK_POSSIBLE, the oldest first */
     size_t bytes;              /* the sum of client_alarms.rollbacks */
 };
@@ -67,8 +67,8 @@ struct alarm_observer {
     void (*on_sent)(void *user, const struct sent_alarm *alarm);
     void (*on_active)(void *user, const struct alarm *alarm);         /* likewise */
     void (*on_rollback)(void *user, const struct rollback *rollback); /* likewise */
-    /* Forget the schedule's watchdogs, and its alarms without `resolve`. The others are reported one by one. */
-    void (*on_end)(void *user, struct schedule *schedule);
+    /* Forget the feed's watchdogs, and its alarms without `resolve`. The others are reported one by one. */
+    void (*on_end)(void *user, struct feed *feed);
     void *user;
 };
 
@@ -84,7 +84,7 @@ struct all_alarms {
 /* `alarms` must be zeroed. */
 void all_alarms_init(struct all_alarms *alarms, struct outboxes *outboxes);
 
-/* Call this after all schedules have ended. A zeroed struct is allowed. */
+/* Call this after all feeds have ended. A zeroed struct is allowed. */
 void all_alarms_deinit(struct all_alarms *alarms);
 
 void all_alarms_reset_counters(struct all_alarms *alarms);
@@ -101,13 +101,13 @@ struct client_alarms {
 };
 
 static inline struct client_alarms *client_alarms(const struct outbox *outbox) {
-    return (struct client_alarms *)(uintptr_t)outbox; /* schedule.h says why this drops const */
+    return (struct client_alarms *)(uintptr_t)outbox; /* feed.h says why this drops const */
 }
 
-/* ---- one schedule ---- */
+/* ---- one feed ---- */
 
-struct schedule_alarms {
-    struct schedule below;
+struct feed_alarms {
+    struct feed below;
     struct all_alarms *all;
     struct alarm *active;       /* active.c */
     struct rollback *rollbacks; /* rollbacks.c */
@@ -116,19 +116,19 @@ struct schedule_alarms {
     size_t n_denied;            /* sent_alarms.c: its alarms with SENT_DENIED */
     uint64_t quiet_until_ms;    /* denied_alarms.c: when the log may name it again */
     uint32_t mark_epoch;        /* ended.c: see pending.mark_epoch; never 0 */
-    /* schedule_connect_throttle: it has `resolve` or `while`, and no share group, which gets neither ends nor replays */
+    /* feed_connect_throttle: it has `resolve` or `while`, and no share group, which gets neither ends nor replays */
     bool needs_evidence;
 };
 
-static inline struct schedule_alarms *schedule_alarms(const struct schedule *schedule) {
-    return (struct schedule_alarms *)(uintptr_t)schedule; /* schedule.h says why this drops const */
+static inline struct feed_alarms *feed_alarms(const struct feed *feed) {
+    return (struct feed_alarms *)(uintptr_t)feed; /* feed.h says why this drops const */
 }
 
-static inline struct all_alarms *all_alarms(const struct schedule *schedule) {
-    return schedule_alarms(schedule)->all;
+static inline struct all_alarms *all_alarms(const struct feed *feed) {
+    return feed_alarms(feed)->all;
 }
 
-/* Set up the zeroed part of a new schedule, and the part of its alarm_outbox. */
-void schedule_alarms_init(struct schedule *schedule, struct all_alarms *alarms);
+/* Set up the zeroed part of a new feed, and the part of its alarm_outbox. */
+void feed_alarms_init(struct feed *feed, struct all_alarms *alarms);
 
 #endif

@@ -24,7 +24,7 @@
 #define ENDED_PROPERTY "alarm_ended"
 
 static inline bool ended_is_marked(const struct pending *pending) {
-    return pending->mark_epoch == schedule_alarms(pending->schedule)->mark_epoch && !pending->ticket.is_inherited;
+    return pending->mark_epoch == feed_alarms(pending->feed)->mark_epoch && !pending->ticket.is_inherited;
 }
 
 /* Whether ENDED_PROPERTY must be added to a copy. `own` are the properties of its message. It is not added if the
@@ -32,15 +32,15 @@ static inline bool ended_is_marked(const struct pending *pending) {
 bool ended_needs_property(const struct pending *pending, const mosquitto_property *own);
 
 /* Apply what a message shows to the earlier alarms of its key: mark or unmark the pending ones, and stop repeating
- * those that have ended. Call this after throttle_take, with its `truth`, answer and ticket, for a schedule with
+ * those that have ended. Call this after throttle_take, with its `truth`, answer and ticket, for a feed with
  * alarms. */
-void ended_take(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
-                enum throttle_answer answer, const struct throttle_ticket *ticket);
+void ended_take(struct feed *feed, struct throttle_message *message, enum sf_truth truth, enum throttle_answer answer,
+                const struct throttle_ticket *ticket);
 
 /* Record that an alarm has ended, and mark it unless a `read` rule applies to its subscription. */
 void ended_mark(struct pending *alarm);
 
-/* Remove all marks of a schedule, in constant time. */
-void ended_unmark_all(struct schedule *schedule);
+/* Remove all marks of a feed, in constant time. */
+void ended_unmark_all(struct feed *feed);
 
 #endif

@@ -26,7 +26,7 @@ struct pending *labels_send_start(const struct alarm *alarm, struct deferred_mes
 void labels_repeat(const struct alarm *alarm);
 
 /* Send a start for a key without an active alarm. Returns the copy. NULL: the backlog is full, or out of memory. */
-struct pending *labels_send_untracked(struct schedule *schedule, uint64_t key, struct deferred_message *message);
+struct pending *labels_send_untracked(struct feed *feed, uint64_t key, struct deferred_message *message);
 
 /* Send an alarm's end with this message, if the client needs it. Then free the alarm. */
 void labels_end(struct alarm *alarm, enum alarm_label label, struct deferred_message *message);
@@ -54,10 +54,10 @@ const char *labels_name(enum alarm_label label);
 enum alarm_label labels_find(const char *name);
 
 /* Whether the alarm with this ID has ended, and that end is pending or kept. */
-bool labels_has_end(const struct schedule *schedule, uint64_t id);
+bool labels_has_end(const struct feed *feed, uint64_t id);
 
 /* If a restart has kept the start of this ID for the client's return, make it an unsent copy now. Call this before
  * the end is queued, so that the start comes first. */
-void labels_resend_start(const struct schedule *schedule, uint64_t id);
+void labels_resend_start(const struct feed *feed, uint64_t id);
 
 #endif

@@ -42,7 +42,7 @@ enum sent_state {
 };
 
 struct sent_alarm {
-    struct schedule *schedule;
+    struct feed *feed;
     struct throttle_ticket ticket;
     struct deferred_message *message;
     struct charge charge;
@@ -56,12 +56,12 @@ struct sent_alarm {
     };
     uint64_t due_ms;                                  /* SENT_DENIED: when it is tried again */
     struct sent_alarm *prev, *next;                   /* utlist: the list of its state */
-    struct sent_alarm *prev_sibling, *next_sibling;   /* utlist: schedule_alarms.sent */
+    struct sent_alarm *prev_sibling, *next_sibling;   /* utlist: feed_alarms.sent */
     struct sent_alarm *prev_of_topic, *next_of_topic; /* utlist: a value of sent_alarms.by_topic */
 };
 
-/* Whether the alarms of a schedule can share their message with a copy that has another prefix. */
-bool sent_alarms_may_be_mistaken(const struct schedule *schedule);
+/* Whether the alarms of a feed can share their message with a copy that has another prefix. */
+bool sent_alarms_may_be_mistaken(const struct feed *feed);
 
 /* Turn an alarm into an unsent copy, unless its key has a newer one. Either way, `sent` is freed. This cannot fail, so
  * call pending_reserve first. */
@@ -71,50 +71,49 @@ void sent_alarms_repeat(struct sent_alarm *sent);
  * is freed. */
 void sent_alarms_keep(const struct pending *copy, uint8_t qos);
 
-/* Let `schedule` also keep the unsaved alarms of `from`, which is about to end. If memory runs out, a crash can lose them. */
-void sent_alarms_merge(struct schedule *schedule, const struct schedule *from);
+/* Let `feed` also keep the unsaved alarms of `from`, which is about to end. If memory runs out, a crash can lose them. */
+void sent_alarms_merge(struct feed *feed, const struct feed *from);
 
 /* The memory that a denied alarm with this message takes. */
-static inline size_t sent_alarms_bytes(const struct schedule *schedule, const struct deferred_message *message) {
-    return sizeof(struct sent_alarm) + message->bytes + schedule->name_bytes;
+static inline size_t sent_alarms_bytes(const struct feed *feed, const struct deferred_message *message) {
+    return sizeof(struct sent_alarm) + message->bytes + feed->name_bytes;
 }
 
 /* Keep an alarm that has been denied 1 to DENIED_RETRIES times, until `due_ms`. The caller keeps its reference to
  * `message`. false: out of memory. */
-bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ticket *ticket,
-                             struct deferred_message *message, unsigned n_denials, uint64_t due_ms)
-    __attribute__((warn_unused_result));
+bool sent_alarms_keep_denied(struct feed *feed, const struct throttle_ticket *ticket, struct deferred_message *message,
+                             unsigned n_denials, uint64_t due_ms) __attribute__((warn_unused_result));
 
 /* Set is_detached in an alarm, and give it a key that no message has. Then only a deletion of its topic ends it.
  * Without memory, nothing changes. */
 void sent_alarms_detach(struct sent_alarm *sent);
 
 /* Keep an alarm from the state file. false: out of memory. */
-bool sent_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live)
+bool sent_alarms_restore(struct feed *feed, const struct throttle_ticket *ticket, struct live_message *live)
     __attribute__((warn_unused_result));
 
 /* Turn the client's restored alarms into unsent copies. Call this when it has connected. */
 void sent_alarms_resend(struct outbox *outbox);
 
 /* The alarm of a key. NULL: there is none. */
-struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t key);
+struct sent_alarm *sent_alarms_find(const struct feed *feed, uint64_t key);
 
 /* The alarm that sent_alarms_keep has made of a copy. NULL: there is none. */
 struct sent_alarm *sent_alarms_find_kept(const struct pending *copy);
 
 /* The alarm of a key, but only if it is a denied one. */
-struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key);
+struct sent_alarm *sent_alarms_find_denied(const struct feed *feed, uint64_t key);
 
-/* Tell the alarm observer about one sent alarm, or about all of a schedule. */
+/* Tell the alarm observer about one sent alarm, or about all of a feed. */
 void sent_alarms_report(const struct sent_alarm *sent);
-void sent_alarms_report_all(const struct schedule *schedule);
+void sent_alarms_report_all(const struct feed *feed);
 
 /* Forget an alarm. NULL is allowed. */
 void sent_alarms_drop(struct sent_alarm *sent);
 
 /* Forget the alarms of a topic (sample_topic) whose retained message was deleted. This goes by topic, because after a
  * crash the throttle does not know their keys. */
-void sent_alarms_retire(const struct schedule *schedule, uint64_t topic_hash);
+void sent_alarms_retire(const struct feed *feed, uint64_t topic_hash);
 
 /* Forget the alarms that the broker has saved, and those that deferred messages leave no room for. Call this at
  * TICK. */

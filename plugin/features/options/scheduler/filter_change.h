@@ -10,13 +10,13 @@
  * The new filter *inherits* the alarms. They keep the User Property "silent" of the filter that has raised them, and the
  * new filter cannot mark them as ended (ended.h), because its condition may be another one. edits.h has the rest.
  *
- * An edit has three forms. With topic?filter or a default filter, the subscription stays, and so can its schedule:
+ * An edit has three forms. With topic?filter or a default filter, the subscription stays, and so can its feed:
  *
- *     the new filter               the schedule
+ *     the new filter               the feed
  *     differs only in its times    goes on with all its state (throttle_change_times)
  *     raises alarms                goes on with a new throttle
  *     has no options with state    stays only to send its alarms. It keeps the old filter, and gets no more messages
- *     has other options            likewise, as the `predecessor` of a new schedule
+ *     has other options            likewise, as the `predecessor` of a new feed
  *
  * In the last two cases a restart no longer has the old filter, and uses one that raises nothing
  * (scheduler_get_for_alarms).
@@ -34,17 +34,17 @@
 
 #include "plugin/features/options/scheduler/scheduler.h"
 
-/* Adapt or end the schedule of an unshared subscription, whose terms have the new filter already. Returns the schedule
+/* Adapt or end the feed of an unshared subscription, whose terms have the new filter already. Returns the feed
  * that the subscription has from now on. NULL: none. */
-struct schedule *filter_change_carry_over(struct schedule *schedule) __attribute__((warn_unused_result));
+struct feed *filter_change_carry_over(struct feed *feed) __attribute__((warn_unused_result));
 
 /* The client of `leaving` has joined the share group of another filter as `member`. Call this before `leaving` ends. Its
- * group must have a schedule. */
+ * group must have a feed. */
 void filter_change_of_member(const struct subscription *leaving, struct subscription *member);
 
-/* Move the alarms of a share group that has nobody online to its successor. `schedule` can be either of the two. Call
- * this when a member has connected, disconnected or left, and before the schedule ends. */
-void filter_change_check_deserted(struct schedule *schedule);
+/* Move the alarms of a share group that has nobody online to its successor. `feed` can be either of the two. Call
+ * this when a member has connected, disconnected or left, and before the feed ends. */
+void filter_change_check_deserted(struct feed *feed);
 
 /* Note that a subscription may replace a prefix. Call this at its SUBSCRIBE, unless the client had its delivery
  * options already. `is_new_secondary` is as in struct subscribed. */

@@ -9,7 +9,7 @@
  * A key without a watchdog has no message that rules could judge, so each group gets a copy of it. If that fills
  * max_topics, such keys make room for the watchdogs.
  *
- * While the members move, the watchdogs stay in one schedule, which lists the new groups as its `heirs`. A watchdog
+ * While the members move, the watchdogs stay in one feed, which lists the new groups as its `heirs`. A watchdog
  * that no group may read stays there afterwards, because the rule may have a mistake. The next reload offers it to all
  * groups with the same name and filter. A mistake can also leave all watchdogs to one group, such as that of an
  * administrator. So a new group without any watchdog is offered those of the older groups.

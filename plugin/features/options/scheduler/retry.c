@@ -64,10 +64,10 @@ static void review(struct outbox *outbox, uint64_t now_ms) {
     if (state != FLOW_WAIT) {
         examine_quiet(outbox, now_ms, state == FLOW_STALLED);
     }
-    struct schedule *schedule, *next;
-    DL_FOREACH_SAFE2(outbox->ready, schedule, next, turn.next) {
-        if (schedule->group != NULL) {
-            turns_enlist(schedule); /* another member of the group may be able to take the copy */
+    struct feed *feed, *next;
+    DL_FOREACH_SAFE2(outbox->ready, feed, next, turn.next) {
+        if (feed->group != NULL) {
+            turns_enlist(feed); /* another member of the group may be able to take the copy */
         }
     }
     outbox_wake(outbox);

@@ -9,8 +9,8 @@
 #include "plugin/features/options/scheduler/scheduler.h"
 
 /* Forget the numbers of `mean:`, `min:`, `max:` and `spike:`, and what alarms have learnt from earlier messages. Call
- * this when another user takes over the schedule, if those messages may be hidden from that user. */
-void scheduler_change_user(struct schedule *schedule);
+ * this when another user takes over the feed, if those messages may be hidden from that user. */
+void scheduler_change_user(struct feed *feed);
 
 /* Let `every` and `changed` forget what they have delivered, as throttle_forget describes. A share group forgets
  * nothing, and `resolve` repeats its active alarms instead. Call this for each SUBSCRIBE that the plugin stores.
@@ -18,11 +18,11 @@ void scheduler_change_user(struct schedule *schedule);
 void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription, bool is_repeated);
 
 /* Make all that `every` has deferred due now. Call this before the operator's change of a default filter ends the
- * schedule, or those messages would be lost. Returns true while they are on their way; call it again later. `is_ending`
+ * feed, or those messages would be lost. Returns true while they are on their way; call it again later. `is_ending`
  * false undoes this, if the filter stays after all. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
 
-/* Whether the end of an unshared subscription's schedule could lose an alarm, or leave an incident open. */
+/* Whether the end of an unshared subscription's feed could lose an alarm, or leave an incident open. */
 bool scheduler_owes_alarms(const struct subscription *subscription);
 
 /* ---- the broker's settings ---- */

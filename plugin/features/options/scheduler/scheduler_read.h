@@ -35,8 +35,8 @@ static inline bool scheduler_replace(struct scheduler *scheduler, const struct s
 
 /* Describe a message for the throttle. The result is valid until the next call, which reuses it if `number` is the
  * same. */
-struct throttle_message *schedule_describe(const struct schedule *schedule, const struct subscription *subscription,
-                                           struct sf_message *content, const struct mosquitto_evt_acl_check *check,
-                                           uint64_t number, enum origin origin);
+struct throttle_message *feed_describe(const struct feed *feed, const struct subscription *subscription,
+                                       struct sf_message *content, const struct mosquitto_evt_acl_check *check,
+                                       uint64_t number, enum origin origin);
 
 #endif

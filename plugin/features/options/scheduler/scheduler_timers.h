@@ -8,7 +8,7 @@
 
 #include "plugin/features/options/scheduler/scheduler.h"
 
-/* Do the regular work: find the schedules that are due, retry copies, and log warnings. Call this at TICK. Returns
+/* Do the regular work: find the feeds that are due, retry copies, and log warnings. Call this at TICK. Returns
  * whether there may be something to send. */
 bool scheduler_tick(struct scheduler *scheduler);
 
@@ -16,8 +16,8 @@ bool scheduler_tick(struct scheduler *scheduler);
  * does not stall. Returns whether there were any. */
 bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms);
 
-/* Like scheduler_collect, for a few hundred messages of one schedule, without waiting for TICK. */
-void schedule_collect_due(struct schedule *schedule, uint64_t now_ms);
+/* Like scheduler_collect, for a few hundred messages of one feed, without waiting for TICK. */
+void feed_collect_due(struct feed *feed, uint64_t now_ms);
 
 /* In how many milliseconds the next TICK is needed: 100 at most. -1: nothing waits for a timer. */
 int scheduler_next_ms(const struct scheduler *scheduler);

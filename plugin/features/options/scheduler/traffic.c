@@ -38,8 +38,7 @@ static void finish_left(struct pending *copy, uint8_t qos) {
  * alarm of `silent` must have the User Property "silent". */
 static bool may_be_alarm(const struct pending *alarm, const struct mosquitto_evt_acl_check *check) {
     static const char *const name = "silent";
-    return schedule_silent_s(alarm->schedule, &alarm->ticket) == 0 ||
-           user_property_find(check->properties, &name, 1) != NULL;
+    return feed_silent_s(alarm->feed, &alarm->ticket) == 0 || user_property_find(check->properties, &name, 1) != NULL;
 }
 
 /* Whether a restored alarm is sent even if the queue has an equal message, which may be an earlier alarm. The newest
@@ -47,9 +46,9 @@ static bool may_be_alarm(const struct pending *alarm, const struct mosquitto_evt
  * So are all with a prefix, because their queued copies may get another one. Exception: if the filter has no alarms any
  * more, only a crash causes a repeat, because that would follow the newer messages of the new filter. */
 static bool is_sent_anyway(const struct pending *alarm) {
-    return (alarm->newer == NULL && sf_filter_has_alarms(schedule_subscriber(alarm->schedule)->terms.filter)) ||
-           (alarm->had_crash && (schedule_prefix(alarm->schedule) != NULL ||
-                                 pending_newest_own(alarm->schedule, alarm->ticket.key) == alarm));
+    return (alarm->newer == NULL && sf_filter_has_alarms(feed_subscriber(alarm->feed)->terms.filter)) ||
+           (alarm->had_crash &&
+            (feed_prefix(alarm->feed) != NULL || pending_newest_own(alarm->feed, alarm->ticket.key) == alarm));
 }
 
 /* The broker lists a queued message. If it is a restored alarm, do not send it again: it would follow newer ones. */
@@ -295,13 +294,13 @@ static uint64_t dead_since_ms(const struct mosquitto *client) {
 
 static void change_connection(struct session *session, const struct mosquitto *client, bool is_broken) {
     for (struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
-        struct schedule *schedule = s->state == SUBSCRIPTION_HELD ? scheduler_find(s) : NULL;
-        if (schedule != NULL && is_broken) {
-            throttle_lost_since(schedule->throttle, dead_since_ms(client), schedule_receiver(session));
+        struct feed *feed = s->state == SUBSCRIPTION_HELD ? scheduler_find(s) : NULL;
+        if (feed != NULL && is_broken) {
+            throttle_lost_since(feed->throttle, dead_since_ms(client), feed_receiver(session));
         }
-        for (; schedule != NULL; schedule = scheduling(schedule)->predecessor) {
-            filter_change_check_deserted(schedule);
-            turns_enlist(schedule);
+        for (; feed != NULL; feed = scheduling(feed)->predecessor) {
+            filter_change_check_deserted(feed);
+            turns_enlist(feed);
         }
     }
 }

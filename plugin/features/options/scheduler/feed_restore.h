@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * schedule_restore: at a start, gives subscriptions back their deferred messages and alarms. Read outbox.h first.
+ * feed_restore: at a start, gives subscriptions back their deferred messages and alarms. Read outbox.h first.
  *
  * The broker saves only its own queues. Without this, a restart would lose each message that `every` has deferred, and
  * the watchdog of a sensor that has just died. plugin/features/options/outbox_state/ reads the state file, and calls
  * these functions.
  */
-#ifndef PLUGIN_SCHEDULE_RESTORE_H
-#define PLUGIN_SCHEDULE_RESTORE_H
+#ifndef PLUGIN_FEED_RESTORE_H
+#define PLUGIN_FEED_RESTORE_H
 
 #include "plugin/features/options/alarms/edits.h"
 #include "plugin/features/options/scheduler/scheduler.h"
@@ -55,7 +55,7 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
     __attribute__((warn_unused_result));
 
 /* Hash keys with the seed from before the restart, so that saved keys are valid again. Call this before anything is
- * restored. false: it is too late, because a schedule has been made. */
+ * restored. false: it is too late, because a feed has been made. */
 bool scheduler_set_seed(struct scheduler *scheduler, const uint64_t seed[2]) __attribute__((warn_unused_result));
 
 /* Give a subscription back what `partial` or `skip:first` knew of a key without a deferred message. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * schedule_save: finds the messages of a schedule that an orderly stop must write to the state file. schedule_restore.h
+ * feed_save: finds the messages of a feed that an orderly stop must write to the state file. feed_restore.h
  * gives them back. Read scheduler.h first.
  */
-#ifndef PLUGIN_SCHEDULE_SAVE_H
-#define PLUGIN_SCHEDULE_SAVE_H
+#ifndef PLUGIN_FEED_SAVE_H
+#define PLUGIN_FEED_SAVE_H
 
 #include "plugin/features/options/scheduler/scheduler.h"
 
@@ -18,10 +18,10 @@ struct saved_deferral {
     const struct alarm *alarm;       /* the active alarm whose message it is; NULL: none */
     const struct rollback *rollback; /* the rollback whose message it is; NULL: none */
 };
-typedef void schedule_save_fn(void *user, const struct saved_deferral *saved);
+typedef void feed_save_fn(void *user, const struct saved_deferral *saved);
 
-/* Call `save` for each such message of a schedule: first the alarms of sent_alarms.h, then the pending copies from the
+/* Call `save` for each such message of a feed: first the alarms of sent_alarms.h, then the pending copies from the
  * oldest on, the messages that are not due yet, and last the active alarms and rollbacks. */
-void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_save_fn *save, void *user);
+void feed_save(const struct feed *feed, uint64_t now_ms, feed_save_fn *save, void *user);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/features/options/scheduler/schedule_save.h"
+#include "plugin/features/options/scheduler/feed_save.h"
 
 #include "plugin/features/options/alarms/active.h"
 #include "plugin/features/options/alarms/rollbacks.h"
 #include "plugin/features/options/alarms/sent_alarms.h"
 
 struct saving {
-    schedule_save_fn *save;
+    feed_save_fn *save;
     void *user;
 };
 
@@ -19,15 +19,15 @@ static void save_deferred(void *user, uint64_t key, const void *message, uint64_
  * in two cases. It may have been dropped, and has QoS 0, is an alarm or is retained state. Or it is an alarm of a share
  * group, whose member may not come back. A copy with a label is always saved, because others may have to follow it. */
 static bool must_be_saved(const struct pending *pending) {
-    const struct schedule *schedule = pending->schedule;
+    const struct feed *feed = pending->feed;
     if (pending->duty != PENDING_OWED) {
         return false;
     }
     if (!pending_is_handed(pending) || pending->ticket.label != LABEL_NONE ||
-        (schedule->has_alarms && schedule->group != NULL)) {
+        (feed->has_alarms && feed->group != NULL)) {
         return true;
     }
-    return (pending->handover.qos == 0 || schedule->has_alarms || pending->ticket.is_mirrored) &&
+    return (pending->handover.qos == 0 || feed->has_alarms || pending->ticket.is_mirrored) &&
            !pending_has_found_room(pending);
 }
 
@@ -40,22 +40,21 @@ static void save_pending(const struct pending *list, const struct saving *saving
     }
 }
 
-void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_save_fn *save, void *user) {
+void feed_save(const struct feed *feed, uint64_t now_ms, feed_save_fn *save, void *user) {
     struct saving saving = {save, user};
-    for (const struct sent_alarm *s = schedule_alarms(schedule)->sent; s != NULL; s = s->next_sibling) {
+    for (const struct sent_alarm *s = feed_alarms(feed)->sent; s != NULL; s = s->next_sibling) {
         /* Skip a restored alarm whose key has a newer pending alarm. A restart could reverse their order. */
-        if (s->state == SENT_DENIED ||
-            (s->state == SENT_RESTORED && pending_newest_own(schedule, s->ticket.key) == NULL)) {
+        if (s->state == SENT_DENIED || (s->state == SENT_RESTORED && pending_newest_own(feed, s->ticket.key) == NULL)) {
             save(user, &(struct saved_deferral){.message = s->message, .key = s->ticket.key, .sent = s});
         }
     }
-    save_pending(schedule->copies.handed, &saving);
-    save_pending(schedule->copies.unsent, &saving);
-    throttle_save(schedule->throttle, now_ms, save_deferred, &saving);
-    for (const struct alarm *alarm = schedule_alarms(schedule)->active; alarm != NULL; alarm = alarm->next_sibling) {
+    save_pending(feed->copies.handed, &saving);
+    save_pending(feed->copies.unsent, &saving);
+    throttle_save(feed->throttle, now_ms, save_deferred, &saving);
+    for (const struct alarm *alarm = feed_alarms(feed)->active; alarm != NULL; alarm = alarm->next_sibling) {
         save(user, &(struct saved_deferral){.message = alarm->message, .alarm = alarm});
     }
-    for (const struct rollback *each = schedule_alarms(schedule)->rollbacks; each != NULL; each = each->next_sibling) {
+    for (const struct rollback *each = feed_alarms(feed)->rollbacks; each != NULL; each = each->next_sibling) {
         if (each->phase == ROLLBACK_HAPPENED) { /* the broker saves the retained messages of the others now */
             save(user, &(struct saved_deferral){.message = each->message, .rollback = each});
         }
