@@ -88,7 +88,7 @@ def main() -> int:
     arguments = prepare(__doc__, list(LOADS))
     prepare_counting()
     results = [is_within_limit(arguments, load) for name in arguments.names for load in LOADS[name]]
-    return int(not all(results) and not arguments.smoke)
+    return int(not all(results))
 
 
 if __name__ == '__main__':

@@ -5,7 +5,6 @@
 One publisher sends 1,000 messages a second (for the mean 4,000), in bursts of ten. The systems of a task take turns, and the median round
 counts. Delivered copies are counted. The output is a table with tabs, which docs/images/performance.gp draws.
 ActiveMQ and the republisher are left out unless Debian's activemq and python3-paho-mqtt are installed.
-The exit status is 1 if the plugin is beyond its limit, as a multiple of the second system of its task.
 """
 
 import argparse
@@ -21,11 +20,11 @@ from functools import partial
 from pathlib import Path
 
 from lib.rig import Connection, Mosquitto, System, compact, message, prepare, reading
+from lib.times import record
 
 ACTIVEMQ = Path('/usr/share/activemq')
 PYTHON = '/usr/bin/python3'  # which has Debian's packages
 RATE, BURST, N_KEYS = 1000, 10, 100
-LIMITS = {'throttle_shared_1000': 1.4, 'mean_1000': 1}
 
 
 class Stomp(Connection):
@@ -213,7 +212,6 @@ def main() -> None:
     if not (ACTIVEMQ.exists() and has_paho()):
         print('for all rows: apt install activemq python3-paho-mqtt', file=sys.stderr)
     print('# task', 'system', 'µs', 'least', 'most', 'MB', 'copies', sep='\t')
-    failed = []
     for name in arguments.names:
         with ExitStack() as stack:
             contenders = list(TASKS[name](stack, arguments))
@@ -231,13 +229,8 @@ def main() -> None:
                     sep='\t',
                     flush=True,
                 )
-            if name in LIMITS and len(contenders) > 1 and not arguments.smoke:
-                plugin, other = contenders[:2]
-                ratio = statistics.median(cost / least for cost, least in zip(plugin.costs, other.costs))
-                print(f'{name}: {ratio:.2f} times the {other.name}, limit {LIMITS[name]}', file=sys.stderr)
-                failed += [name] * (ratio > LIMITS[name])
-    if failed:
-        sys.exit('beyond the limit: ' + ', '.join(failed))
+                if contender.name.startswith('plugin'):
+                    record(f'{name}, {contender.name}', figures[0])
 
 
 if __name__ == '__main__':

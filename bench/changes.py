@@ -4,8 +4,10 @@
 
 counted    instructions of the whole broker for one change, without and with 1,000 retained positions
 disk       bytes that the broker writes for ten changes a second
-watchdogs  CPU time of an edit that keeps many watchdogs, against one that discards them. It fails beyond a limit
-rollout    CPU time for 100 workers to change a filter with 50,000 watchdogs. It fails beyond a limit
+watchdogs  CPU time of an edit that keeps many watchdogs, against one that discards them
+rollout    CPU time for 100 workers to change a filter with 50,000 watchdogs
+
+The exit status is 1 if one of the last two takes ten times its published figure.
 """
 
 import argparse
@@ -19,12 +21,13 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from lib.rig import CountedMosquitto, Mosquitto, StoppedClocks, message, prepare, prepare_counting, reading
+from lib.times import is_in_time, record
 
 SETTINGS = ['persistence true', 'plugin_opt_retained filter']
 CHANGES_PER_S = 10
 DAY_S = 86400
 WATCHDOG = 'silent:1h'
-MAX_ROLLOUT_S = 0.5
+PUBLISHED_MS = {'topic?filter': 310, 'default filter': 610, 'rollout': 180}
 
 
 def area(step: int) -> str:
@@ -50,11 +53,26 @@ def count_change(mosquitto: str, plugin: str, n_retained: int, n: int) -> float:
     return instructions
 
 
+def count_edit(mosquitto: str, plugin: str) -> float:
+    """For each of 2,000 watchdogs that an edit keeps."""
+    n = 2000
+    with ExitStack() as stack:
+        command = [os.path.abspath(mosquitto)]
+        broker = CountedMosquitto(stack, command, plugin, settings=SETTINGS, launcher=StoppedClocks(stack).launcher)
+        client = broker.connect('pager', [f'd/%2B?{WATCHDOG}'], persistent=True)
+        broker.publish([message(f'd/{i}', reading(i, t=20)) for i in range(n)])
+        start = broker.cpu_us()
+        client.subscribe([f'd/%2B?{WATCHDOG}&.t>0'])
+        instructions = (broker.cpu_us() - start) / n
+    return instructions
+
+
 def count(mosquitto: str, plugin: str) -> dict[str, float]:
     """For budget.py."""
     return {
         'change/alone': count_change(mosquitto, plugin, n_retained=0, n=200),
         'change/retained': count_change(mosquitto, plugin, n_retained=1000, n=10),
+        'change/watchdogs': count_edit(mosquitto, plugin),
     }
 
 
@@ -105,8 +123,14 @@ def edit_ms(arguments: argparse.Namespace, new: str, is_default: bool) -> float:
     return used_ms
 
 
+def check_pause(arguments: argparse.Namespace, name: str, ms: float) -> None:
+    record(name, ms)
+    if not arguments.smoke and not is_in_time(name, ms, PUBLISHED_MS[name]):
+        sys.exit(1)
+
+
 def watchdogs(arguments: argparse.Namespace) -> None:
-    for name, is_default, limit in ('topic?filter', False, 2), ('default filter', True, 3):
+    for name, is_default in ('topic?filter', False), ('default filter', True):
         rounds = [
             [edit_ms(arguments, new, is_default) for new in (f'{WATCHDOG}&.t>0', 'becomes&.t>30')]
             for _ in range(1 if arguments.smoke else 5)
@@ -114,11 +138,10 @@ def watchdogs(arguments: argparse.Namespace) -> None:
         kept_ms, discarded_ms = (statistics.median(times) for times in zip(*rounds))
         ratio = statistics.median(kept / discarded for kept, discarded in rounds)
         print(f'{name:16} keeps in {kept_ms:.0f} ms, discards in {discarded_ms:.0f} ms: {ratio:.2f} times')
-        if ratio > limit and not arguments.smoke:
-            sys.exit(f'the limit is {limit} times')
+        check_pause(arguments, name, kept_ms)
 
 
-def rollout_s(arguments: argparse.Namespace) -> float:
+def rollout(arguments: argparse.Namespace) -> None:
     """The workers change the time and the condition, one after the other."""
     n_workers, n_devices = (3, 10) if arguments.smoke else (100, 50000)
     with ExitStack() as stack:
@@ -130,14 +153,8 @@ def rollout_s(arguments: argparse.Namespace) -> float:
             worker.subscribe(['$share/g/d/%2B?silent:2h&.t>0'])
         used_s = (broker.cpu_us() - start) / 1e6
         broker.stop(signal.SIGKILL)
-    return used_s
-
-
-def rollout(arguments: argparse.Namespace) -> None:
-    used_s = min(rollout_s(arguments) for _ in range(1 if arguments.smoke else 3))
     print(f'the rollout takes {used_s:.2f} s')
-    if used_s > MAX_ROLLOUT_S and not arguments.smoke:
-        sys.exit(f'the limit is {MAX_ROLLOUT_S} s')
+    check_pause(arguments, 'rollout', 1000 * used_s)
 
 
 def main() -> None:

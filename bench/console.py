@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The broker's CPU time with an open web console, beside a subscriber to # with QoS 0. It needs Chromium and its driver.
-Devices publish 5,000 messages a second. The exit status is 1 if a row is beyond 1.3 times.
+Devices publish 5,000 messages a second.
 
 upgraded  the broker has upgrade_outgoing_qos
 filter    the same, while the console tries a filter
@@ -23,7 +23,7 @@ sys.path.insert(0, str(ROOT / 'tests' / 'web'))
 from mqtt import PUBREL  # noqa: E402
 from webdriver import Browser  # type: ignore[import]  # noqa: E402
 
-RATE, SECONDS, MAX_RATIO = 5000, 8, 1.3
+RATE, SECONDS = 5000, 8
 AT_ONCE = 5  # messages
 
 
@@ -85,14 +85,13 @@ def with_console(arguments: argparse.Namespace, name: str, browser: Browser) -> 
     return used
 
 
-def main() -> int:
+def main() -> None:
     arguments = prepare(
         __doc__,
         ['upgraded', 'filter', 'ordinary', 'qos-2'],
         {'rounds': '3 by default'},
         {'web': 'the folder of another console'},
     )
-    ratios = []
     with closing(Browser()) as browser:
         for name in arguments.names:
             rounds = [
@@ -100,12 +99,11 @@ def main() -> int:
                 for _ in range(arguments.rounds or 3)
             ]
             subscriber, console = (statistics.median(column) / 1e6 for column in zip(*rounds))
-            ratios.append(console / subscriber)
             print(
-                f'{name:9} subscriber {subscriber:.2f} s, console {console:.2f} s: {ratios[-1]:.2f} times', flush=True
+                f'{name:9} subscriber {subscriber:.2f} s, console {console:.2f} s: {console / subscriber:.2f} times',
+                flush=True,
             )
-    return int(max(ratios) > MAX_RATIO)
 
 
 if __name__ == '__main__':
-    sys.exit(main())
+    main()

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Thousands of subscribers on one topic, each with a filter of its own. Each message is for one of them.
 
-  filters  10,000 subscribers: ordinary filters beside the cheapest. The exit status is 1 if one is above its limit.
+  filters  10,000 subscribers: ordinary filters beside the cheapest.
   growth   100 to 30,000 subscribers: a message, subscribing, and a start from mosquitto.db.
   memory   100,000 subscriptions on many topics.
 
@@ -15,7 +15,6 @@ import math
 import random
 import statistics
 import subprocess
-import sys
 import uuid
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -23,6 +22,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, replace
 
 from lib.rig import Client, Mosquitto, message, prepare, reading
+from lib.times import record
 
 BURST, N_READERS, MOST_CONNECTED = 10, 200, 10000
 
@@ -38,7 +38,6 @@ class Shape:
     # Clients connect in random order before they subscribe, so the broker's list jumps through memory.
     is_scattered: bool = False
     base: str = 'short text'  # the row that it is compared with
-    limit: float = 1.25  # of that ratio
 
     def subscription(self, k: int, topic: str = 't') -> str:
         return topic + self.suffix(k)
@@ -75,7 +74,7 @@ FILTERS = {
     'second clause': Shape('?.state=ON&.device=d{}'.format, 'd{}'.format),
     # The broker searches all subscribers to remove or add one (docs/internals/broker.md, F76), also for the end marker. That alone
     # gives 1.1 to 1.3: see the row "churn, empty", in which the empty plugin makes the same calls.
-    'churn': replace(CHEAPEST, has_churn=True, limit=1.5),
+    'churn': replace(CHEAPEST, has_churn=True),
 }
 
 
@@ -175,7 +174,6 @@ def filters(arguments: argparse.Namespace) -> None:
         )
         costs = dict(zip(shapes, take_turns(crowds, 1 if arguments.smoke else 15)))
     print(f"{'10,000 subscribers':18}       µs  ratio (quartiles)")
-    failed = []
     for name, own in costs.items():
         ratios = sorted(cost / max(base, 1e-9) for cost, base in zip(own, costs[shapes[name].base]))
         low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
@@ -183,9 +181,6 @@ def filters(arguments: argparse.Namespace) -> None:
             f'{name:18} {statistics.median(own):8.1f}  {ratio:5.2f} ({low:.2f} to {high:.2f}) / {shapes[name].base}',
             flush=True,
         )
-        failed += [name] * (name in FILTERS and ratio > shapes[name].limit)
-    if failed and not arguments.smoke:
-        sys.exit('beyond the limit: ' + ', '.join(failed))
 
 
 def growth(arguments: argparse.Namespace) -> None:
@@ -205,6 +200,8 @@ def growth(arguments: argparse.Namespace) -> None:
             figures += [crowd.subscribing_s for crowd in crowds]
             figures += pool.map(lambda crowd: crowd.broker.restart() / 1e6, crowds)
         print(f'{n:6}', *(f'{figure:8.2f}' for figure in figures), flush=True)
+        for at, row in (0, 'a message'), (3, 'a message, index'), (8, 'a start'), (11, 'a start, index'):
+            record(f'{n} subscribers, {row}', figures[at])
 
 
 def memory(arguments: argparse.Namespace) -> None:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """How long another client waits while 40 tabs return to a restarted broker with 20,000 retained states. Each tab has five
-widgets of 200 rows. It needs Node.js. The exit status is 1 if the example's wait is over a fifth of that with prefixes.
+widgets of 200 rows. It needs Node.js. The exit status is 1 if the example's wait is ten times the published one.
 
 prefixes  a prefix for each widget, and the reconnect of MQTT.js after one second
 example   examples/dashboard: one subscription, and a random delay of at most ten seconds
@@ -20,9 +20,10 @@ from typing import NamedTuple
 
 from lib.probe import Probed
 from lib.rig import ROOT, TIMEOUT_S, message, prepare, reading, reserve_port, skip
+from lib.times import is_in_time
 
 MODULES = ROOT / '.deps/mqttjs/node_modules'
-SITES, MAX_RATIO = 100, 0.2
+SITES, PUBLISHED_WAIT_MS = 100, 26
 PING_INTERVAL_S = 0.005
 
 
@@ -104,11 +105,7 @@ def main() -> int:
             f'{name:8} longest wait {median.wait_ms:.0f} ms ({min(results).wait_ms:.0f} to {max(results).wait_ms:.0f}), '
             f'pause {median.pause_ms:.0f} ms, CPU {median.cpu_s:.1f} s, all are back after {median.return_s:.1f} s'
         )
-    if arguments.smoke or len(waits_ms) < 2:
-        return 0
-    ratio = waits_ms['example'] / waits_ms['prefixes']
-    print(f'with the example, another client waits {ratio:.2f} times as long; the limit is {MAX_RATIO}')
-    return int(ratio > MAX_RATIO)
+    return int(not arguments.smoke and not is_in_time('example', waits_ms.get('example', 0), PUBLISHED_WAIT_MS))
 
 
 if __name__ == '__main__':

@@ -2,21 +2,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The CPU time of `mosquitto_filter grep` against GNU grep, on a log of 30,000 lines that all match.
 
-They take turns, and the median ratio counts. The exit status is 1 if it is beyond its limit.
+They take turns, and the median ratio counts. budget.py limits the instructions.
 """
 
 import argparse
 import resource
 import statistics
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 from lib.devices import room_state
-from lib.rig import ROOT, compact
+from lib.rig import ROOT, compact, instructions
 
-LINES, ROUNDS, LIMIT = 30_000, 15, 3.5
+LINES, ROUNDS = 30_000, 15
+COUNTED = {'grep/plain': '.battery>=0', 'grep/resolve': 'becomes&resolve&.battery<50'}
 
 
 def cpu_of_children_ms() -> float:
@@ -34,18 +34,34 @@ def measure_ms(command: list[str], log: Path) -> float:
     return cpu_of_children_ms() - before
 
 
+def write_log(folder: str, n_lines: int) -> Path:
+    log = Path(folder, 'log')
+    log.write_bytes(b''.join(compact(room_state(i)) + b'\n' for i in range(n_lines)))
+    return log
+
+
+def count(tool: str) -> dict[str, float]:
+    """For budget.py: the instructions for each line."""
+    n_lines, counted = 5000, {}
+    with tempfile.TemporaryDirectory() as folder:
+        log, report = write_log(folder, n_lines), Path(folder, 'report')
+        for name, expression in COUNTED.items():
+            callgrind = ['valgrind', '--tool=callgrind', f'--callgrind-out-file={report}']
+            subprocess.run([*callgrind, tool, 'grep', expression, log], capture_output=True, check=True)
+            counted[name] = instructions(report) / n_lines
+    return counted
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('--tool', default=str(ROOT / 'build/cli/mosquitto_filter'))
     commands = [parser.parse_args().tool, 'grep', '.battery>=0'], ['grep', '-F', 'battery']
     with tempfile.TemporaryDirectory() as folder:
-        log = Path(folder, 'log')
-        log.write_bytes(b''.join(compact(room_state(i)) + b'\n' for i in range(LINES)))
+        log = write_log(folder, LINES)
         rounds = [[measure_ms(command, log) for command in commands] for _ in range(ROUNDS)]
     ours_ms, theirs_ms = (statistics.median(times) for times in zip(*rounds))
     ratio = statistics.median(ours / theirs for ours, theirs in rounds)
-    print(f'{ours_ms:.0f} ms, GNU grep {theirs_ms:.0f} ms: {ratio:.1f} times, limit {LIMIT}')
-    sys.exit(ratio > LIMIT)
+    print(f'{ours_ms:.0f} ms, GNU grep {theirs_ms:.0f} ms: {ratio:.1f} times')
 
 
 if __name__ == '__main__':

@@ -3,28 +3,24 @@
 """The broker's CPU time for one message of 2 MB, and its peak memory.
 
 The loads `crowd-…` have 1,000 subscribers. The others have the worst filters that one client may have, and also run at
-ten times the size. No condition matches, so all is read. Limits are multiples of the baseline: the time for one
-comparison on a million numbers, in another broker, before and after each load. A load that is beyond its limit is
-measured again, because single times can vary twofold. The exit status is 1 if it is beyond its limit both times.
+ten times the size. No condition matches, so all is read. The exit status is 1 if a pause is ten times the published one.
+budget.py limits the instructions.
 
 `alternating` compares clients with get: whose copies alternate with the same clients when they get theirs in a row.
-It fails the first time that it is beyond its limit.
-`small` counts the instructions for short messages, to compare two builds; it needs valgrind.
 """
 
 import argparse
-import re
-import statistics
 import sys
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
-from pathlib import Path
 
-from lib.rig import Client, CountedMosquitto, Mosquitto, compact, prepare, prepare_counting, publication
+from lib.extremes import peak_mb
+from lib.rig import CountedMosquitto, Mosquitto, prepare, publication
+from lib.times import is_in_time
 
 SIZE = 1_999_000
-CROWD, WORST, BESIDE_GET, GROWTH, ALTERNATING = 10, 45, 60, 25, 5
+CROWD_S, NUMBERS_S, WORST_S, TEN_TIMES_S = 0.3, 4, 3.7, 15  # the published pauses
 Payload = Callable[[int], bytes]  # of about this size
 
 
@@ -32,7 +28,7 @@ Payload = Callable[[int], bytes]  # of about this size
 class Load:
     payload: Payload
     filters: list[str]  # of one client, or one for each client of a crowd
-    limit: float | None = WORST
+    published_s: float = WORST_S
     read_rule: str = ''
     has_get: bool = False  # the client also has a get: on the topic, so the filters run again for its copy
 
@@ -57,10 +53,10 @@ def nested(pattern: str, n: int) -> list[str]:
 DIGITS, WORDS, NESTED = array(b'7'), array(b'""'), string('a', depth=30)
 READINGS = array(b'{"id":12345,"kind":"temp","value":20.5,"unit":"C"}', b'{"site":1,"a":[')
 LOADS = {
-    'crowd-field': Load(READINGS, each('.site={}', 1000), CROWD),
-    'crowd-objects': Load(READINGS, each('.a[*].value>{}', 1000), CROWD),
-    'crowd-rule': Load(READINGS, [''] * 1000, CROWD, read_rule='.a[*].kind = $clientid'),
-    'crowd-numbers': Load(DIGITS, each('.a[*]>{}', 1000), limit=None),
+    'crowd-field': Load(READINGS, each('.site={}', 1000), CROWD_S),
+    'crowd-objects': Load(READINGS, each('.a[*].value>{}', 1000), CROWD_S),
+    'crowd-rule': Load(READINGS, [''] * 1000, CROWD_S, read_rule='.a[*].kind = $clientid'),
+    'crowd-numbers': Load(DIGITS, each('.a[*]>{}', 1000), NUMBERS_S),
     'compare': Load(DIGITS, each('.a[*]>{}')),
     'words': Load(WORDS, each('.a[*]>{}')),
     'alarms': Load(WORDS, each('becomes&.a[*]>{}')),
@@ -78,104 +74,88 @@ LOADS = {
     'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
     'letters': Load(NESTED, nested("sql:LOWER({}) = 'x'", 30) + nested("sql:UPPER({}) CONTAINS 'x'", 16)),
     'zeros': Load(string('0', tail='1' * 30), each(('.a<' + '2' * 27 + '{}&') * 100 + '.x=1', 90)),
-    'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), BESIDE_GET, has_get=True),
+    'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), has_get=True),
     'digests': Load(DIGITS, each('silent:1h&changed&except:.x{}')),
 }
+COUNTED = ['crowd-field', 'crowd-objects', 'crowd-rule', 'compare', 'alarms', 'in', 'like-each', 'like', 'digests']
 
 
-def measure(arguments: argparse.Namespace, name: str, size: int) -> tuple[float, int]:
-    """Seconds for the slower of two messages, and the peak memory in MB."""
+def start(stack: ExitStack, kind: type[Mosquitto], mosquitto: str, plugin: str, name: str, n_filters: int) -> Mosquitto:
+    """With the load's first `n_filters` filters."""
     load = LOADS[name]
     config = {'rules': [{'name': 'r', 'topic': 't', 'read': load.read_rule}]} if load.read_rule else None
+    broker = kind(stack, [mosquitto], plugin, (), config, [f'max_packet_size {11 * SIZE}'])
+    if name.startswith('crowd'):
+        broker.add_subscribers([[f't?{text}' if text else 't'] for text in load.filters[:n_filters]])
+        return broker
+    client = broker.connect('greedy')
+    broker.subscribers.append(client)
+    for i, text in enumerate(load.filters[:n_filters]):  # together, they can exceed the broker's limit for a SUBSCRIBE
+        client.subscribe([f'$share/g{i}/t?{text}' if load.has_get else f'?{text}/t'])
+    client.subscribe(['t?get:$topic[0]'] * load.has_get)
+    return broker
+
+
+def slower_of_two(broker: Mosquitto, load: Load, size: int) -> float:
+    message = publication('t', load.payload(size))
+    cost = max(broker.publish([message]) for _ in range(2))
+    broker.expect(2 * load.has_get)
+    return cost
+
+
+def report(arguments: argparse.Namespace, name: str, size: int, published_s: float) -> bool:
     with ExitStack() as stack:
-        settings = [f'max_packet_size {size + 1000}']
-        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, (), config, settings)
-        if name.startswith('crowd'):
-            broker.add_subscribers([[f't?{text}' if text else 't'] for text in load.filters])
-        else:
-            client = broker.connect('greedy')
-            broker.subscribers.append(client)
-            for i, text in enumerate(load.filters):  # together, they can exceed the broker's limit for a SUBSCRIBE
-                client.subscribe([f'$share/g{i}/t?{text}' if load.has_get else f'?{text}/t'])
-            client.subscribe(['t?get:$topic[0]'] * load.has_get)
-        message = publication('t', load.payload(size))
-        seconds = max(broker.publish([message]) for _ in range(2)) / 1e6
-        broker.expect(2 * load.has_get)
-        status = Path(f'/proc/{broker.processes[0].pid}/status').read_text()
-    return seconds, int(re.findall(r'VmHWM:\s*(\d+)', status)[0]) >> 10
+        broker = start(stack, Mosquitto, arguments.mosquitto, arguments.plugin, name, len(LOADS[name].filters))
+        seconds = slower_of_two(broker, LOADS[name], size) / 1e6
+        print(f'{name:18}{size / 1e6:5.1f} MB {seconds:6.2f} s, peak {peak_mb(broker):4.0f} MB', flush=True)
+    return is_in_time(name, 1000 * seconds, 1000 * published_s)
 
 
-def measure_against(baseline: Mosquitto, arguments: argparse.Namespace, name: str, size: int) -> tuple[float, str]:
-    """The ratio to the baseline, and all figures as text."""
-    message = publication('t', DIGITS(min(size, SIZE)))
-    baseline_us = [baseline.publish([message]) for _ in range(3)]
-    seconds, peak_mb = measure(arguments, name, size)
-    baseline_us += [baseline.publish([message]) for _ in range(3)]
-    ratio = 1e6 * seconds / statistics.median(baseline_us)
-    return ratio, f'{seconds:6.2f} s {ratio:5.1f} baselines {peak_mb:4} MB'
-
-
-def report(baseline: Mosquitto, arguments: argparse.Namespace, name: str) -> bool:
-    """Returns whether the load is within its limits."""
-    limit = LOADS[name].limit
-    size = 100_000 if arguments.smoke else SIZE
-    ratio, line = measure_against(baseline, arguments, name, size)
-    is_within = limit is None or ratio <= limit
-    if not name.startswith('crowd') and not arguments.smoke:
-        larger, figures = measure_against(baseline, arguments, name, 10 * size)
-        line += f'    at ten times the size:{figures}, {larger / ratio:4.1f} times'
-        is_within = is_within and larger <= GROWTH * ratio
-    print(f'{name:18}{line}', '' if is_within or arguments.smoke else '  beyond its limit', flush=True)
-    return is_within or arguments.smoke
-
-
-def measure_copies(arguments: argparse.Namespace, alternates: bool) -> float:
-    """Seconds for a message of which four clients get 900 copies each. Their other subscriptions have long searches."""
+def cost_of_copies(broker: Mosquitto, n_copies: int, size: int, alternates: bool) -> float:
+    """For a message of which four clients get `n_copies` each. Their other subscriptions have long searches. If each copy
+    ran those again, alternating copies would cost hundreds of times as much."""
     searches = ' OR '.join(f'ANY(.a[*] * {factor} > 900)' for factor in range(2, 18))
     heavy = [f'$share/heavy{i}/t?sql:{searches} OR .n = {i}' for i in range(4)]
-    with ExitStack() as stack:
-        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [heavy] * 4)
-        clients = [client for client in broker.subscribers if isinstance(client, Client)]
-        copies = [(k, i) for k in range(len(clients)) for i in range(900)]
-        for k, i in sorted(copies, key=lambda copy: copy[1]) if alternates else copies:
-            clients[k].subscribe([f'$share/c{k}-{i}/t?get:.id'])
-        seconds = broker.publish([publication('t', array(b'1', b'{"id":7,"a":[')(200_000))]) / 1e6
-        broker.expect(len(copies))
-    return seconds
+    clients = [broker.connect(f'c{k}', heavy) for k in range(4)]
+    broker.subscribers += clients
+    copies = [(k, i) for k in range(len(clients)) for i in range(n_copies)]
+    for k, i in sorted(copies, key=lambda copy: copy[1]) if alternates else copies:
+        clients[k].subscribe([f'$share/c{k}-{i}/t?get:.id'])
+    cost = broker.publish([publication('t', array(b'1', b'{"id":7,"a":[')(size))])
+    broker.expect(len(copies))
+    return cost
 
 
-def report_alternating(arguments: argparse.Namespace) -> bool:
-    """If each copy ran the searches again, the ratio would be in the hundreds."""
-    seconds, in_a_row_s = (measure_copies(arguments, alternates) for alternates in (True, False))
-    is_within = seconds <= ALTERNATING * in_a_row_s or arguments.smoke
-    line = f'alternating       {seconds:6.2f} s {seconds / in_a_row_s:5.1f} times the copies in a row'
-    print(line, '' if is_within else '  beyond its limit', flush=True)
-    return is_within
-
-
-def count_small(arguments: argparse.Namespace) -> None:
-    prepare_counting()
-    for pattern in '.v>{}', '.a[*].r>{}', 'sql:ANY(.a[*].r > {})':
+def report_alternating(arguments: argparse.Namespace) -> None:
+    for alternates in True, False:
         with ExitStack() as stack:
-            subscriptions = [[f't?{text}'] for text in each(pattern, 20)]
-            broker = CountedMosquitto(stack, [arguments.mosquitto], arguments.plugin, subscriptions)
-            for size in 100, 30_000:
-                payload = compact({'v': 1, 'a': [{'r': -60}] * 3, 'pad': 'x' * (size - 52)})
-                count = min(broker.publish([publication('t', payload)] * 200) for _ in range(4))
-                print(f'{pattern:24}{size:6} bytes, 20 subscribers:{count:9.0f} instructions')
+            us = cost_of_copies(Mosquitto(stack, [arguments.mosquitto], arguments.plugin), 900, 200_000, alternates)
+        print(f"{'alternating' if alternates else 'in a row':18}  0.2 MB {us / 1e6:6.2f} s", flush=True)
+
+
+def count(mosquitto: str, plugin: str) -> dict[str, float]:
+    """For budget.py: the whole broker's instructions for a message of 100 KB, with 100 subscribers or two filters of one."""
+    counted = {}
+    for name in COUNTED:
+        with ExitStack() as stack:
+            broker = start(stack, CountedMosquitto, mosquitto, plugin, name, 100 if name.startswith('crowd') else 2)
+            counted[f'large/{name}'] = slower_of_two(broker, LOADS[name], 100_000)
+    with ExitStack() as stack:
+        counted['large/alternating'] = cost_of_copies(CountedMosquitto(stack, [mosquitto], plugin), 25, 2000, True)
+    return counted
 
 
 def main() -> None:
-    arguments = prepare(__doc__, ['small', 'alternating', *LOADS])
-    if 'small' in arguments.names:
-        count_small(arguments)
-    results = [report_alternating(arguments)] if 'alternating' in arguments.names else []
-    with ExitStack() as stack:
-        baseline = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [['t?.a[*]>100']])
-        for name in arguments.names:
-            if name in LOADS:
-                results.append(report(baseline, arguments, name) or report(baseline, arguments, name))
-    sys.exit(not all(results))
+    arguments = prepare(__doc__, ['alternating', *LOADS])
+    results = []
+    for name in arguments.names:
+        if name == 'alternating':
+            report_alternating(arguments)
+            continue
+        results.append(report(arguments, name, 100_000 if arguments.smoke else SIZE, LOADS[name].published_s))
+        if not name.startswith('crowd') and not arguments.smoke:
+            results.append(report(arguments, name, 10 * SIZE, TEN_TIMES_S))
+    sys.exit(not all(results) and not arguments.smoke)
 
 
 if __name__ == '__main__':

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What do offline members of share groups cost? The exit status is 1 if a row is beyond its limit.
+"""What do offline members of share groups cost? The exit status is 1 if a pause is ten times the published one.
 
-crowd     the longest pause in ms of CPU time, while one worker comes and goes beside 5,000 offline members. The limit is 50
+crowd     the longest pause in ms of CPU time, while one worker comes and goes beside 5,000 offline members
 groups    the same for a worker in 1,000 groups, each with two offline members
 """
 
@@ -13,8 +13,9 @@ from contextlib import ExitStack
 
 from lib.probe import Probed
 from lib.rig import DISCONNECT, Client, CountedMosquitto, Mosquitto, message, packet, prepare
+from lib.times import is_in_time
 
-MAX_PAUSE_MS = 50
+PUBLISHED_PAUSE_MS = 12
 GROUP = '$share/w/orders?.amount>100'
 SETTINGS = {value: [f'plugin_opt_offline_members {value}'] for value in ('queue', 'skip')}
 JOB, OTHER = (message('orders', {'amount': amount}) for amount in (500, 5))
@@ -55,7 +56,7 @@ def check_pauses(arguments: argparse.Namespace, n_offline: int, n_groups: int) -
     groups = [GROUP, *(f'$share/w/{i}?.amount>100' for i in range(1, n_groups))]
     for event, pause in pauses(arguments, n_offline, groups):
         print(f'{pause:7.1f} ms  a worker {event}; groups: {n_groups}, offline members: {n_offline}', flush=True)
-        yield pause <= MAX_PAUSE_MS
+        yield is_in_time(event, pause, PUBLISHED_PAUSE_MS)
 
 
 def count(command: Sequence[str], plugin: str, settings: Sequence[str], n_online: int, n_offline: int) -> float:

@@ -20,6 +20,7 @@ from statistics import mean
 
 from lib.devices import WORDS, batch, escaped_batch, frigate, metrics, mixed_batch, nested_batch, ttn, zigbee
 from lib.rig import ROOT, Mosquitto, prepare, publication
+from lib.times import record
 from sparkplug import FORMATS
 
 TOPIC = 'spBv1.0/plant/DDATA/gw1/press1'
@@ -187,6 +188,7 @@ def main() -> None:
         for column in 'old engine', 'dom':
             cells.append(f'{times[name, "engine"] / times[name, column]:.2f}' if (name, column) in times else '')
         print(f'{name:16}', *(f'{cell:>10}' for cell in cells))
+        record(name, times[name, 'broker'])
     for hard, easy in RATIOS:
         if {hard, easy} <= set(arguments.names):
             print(

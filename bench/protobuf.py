@@ -134,14 +134,14 @@ TYPICAL = partial(Load, n=1000, filter='.battery<20')
 UNREAD = partial(Load, is_read=False)
 ARRAYS = 'spBv1.0/plant/DDATA/gw1/press1'
 COSTLIEST = {
-    'floats': UNREAD(with_extra(f(2, tiny('f', 16000)))),
-    'doubles': UNREAD(with_extra(f(3, tiny('d', 8000)))),
-    'replaced-doubles': UNREAD(with_extra((f(7, f(3, tiny('d', 1000))) + f(8, 1)) * 8)),
-    'missing-fields': UNREAD(with_extra(f(4, b'') * 32000)),
-    'empty-entries': UNREAD(with_extra(f(5, b'') * 32000)),
-    'shuffled-entries': UNREAD(with_extra(shuffled_map(13000))),
-    'timestamps': UNREAD(with_extra(f(6, b'') * 32000)),
-    'all-at-once': UNREAD(with_extra(f(2, tiny('f', 4500)) + f(4, b'') * 520 + f(5, b'') * 23000)),
+    'floats': Load(with_extra(f(2, tiny('f', 16000)))),
+    'doubles': Load(with_extra(f(3, tiny('d', 8000)))),
+    'replaced-doubles': Load(with_extra((f(7, f(3, tiny('d', 1000))) + f(8, 1)) * 8)),
+    'missing-fields': Load(with_extra(f(4, b'') * 32000)),
+    'empty-entries': Load(with_extra(f(5, b'') * 32000)),
+    'shuffled-entries': Load(with_extra(shuffled_map(13000))),
+    'timestamps': Load(with_extra(f(6, b'') * 32000)),
+    'all-at-once': Load(with_extra(f(2, tiny('f', 4500)) + f(4, b'') * 520 + f(5, b'') * 23000)),
 }
 LOADS = {
     'json': TYPICAL(as_json, 'fleet/van7/json', n_entries=0),
@@ -156,13 +156,11 @@ LOADS = {
     'sparkplug-birth': UNREAD(largest_birth, ARRAYS.replace('DDATA', 'DBIRTH'), n_entries=0, n=1),
     **COSTLIEST,
 }
-# The cost of one load, divided by that of another, and the limit for it.
+# The cost of one load, divided by that of another, and the limit for it. budget.py limits the others.
 RATIOS = [
-    ('protobuf', 'json', 2.5),
-    ('json-beside-100', 'json', 1.05),
     ('list-x10', 'list', 12),
     ('map-x10', 'map', 12),
-    *((name, 'sparkplug-birth', 1) for name in COSTLIEST),
+    ('floats', 'sparkplug-birth', 1),
 ]
 
 

@@ -5,7 +5,8 @@ The exit status is 1 if a row is beyond its limit.
 
 one     ten members without a filter, held for offline_members skip. The limit is 1.2 times the default
 two     two filters, with 10 and with 400 members, beside a share name for each filter
-growth  100 and 1,000 filters, the same. The limit is ten times the instructions for ten times the filters
+growth  100 and 1,000 filters, the same. The limit is ten times the instructions for ten times the filters.
+        With --smoke, they are 20 and 200
 """
 
 import argparse
@@ -84,14 +85,14 @@ def count_for_budget(mosquitto: str, plugin: str) -> dict[str, float]:
 
 
 def check_two(arguments: argparse.Namespace) -> Iterator[bool]:
-    for n in [10] if arguments.smoke else [10, 400]:
+    for n in 10, 400:
         load = Load(one_login([GROUP + '?amount>100', GROUP + '?amount>50'] * (n // 2)), [200], 1)
         compare(arguments, f'two filters, {n} members', load, 1000)
         yield True
 
 
 def check_growth(arguments: argparse.Namespace) -> Iterator[bool]:
-    few = 2 if arguments.smoke else 100
+    few = 20 if arguments.smoke else 100
     for name, load_of in GROWING.items():
         small, large = (compare(arguments, f'{n} filters, {name}', load_of(n), 20) for n in (few, GROWTH * few))
         print(f'{"":34} {large / small:.2f} times for {GROWTH} times the filters')
@@ -103,7 +104,7 @@ def main() -> int:
     arguments = prepare(__doc__, list(checks))
     prepare_counting()
     results = [is_met for name in arguments.names for is_met in checks[name](arguments)]
-    return int(not all(results) and not arguments.smoke)
+    return int(not all(results))
 
 
 if __name__ == '__main__':

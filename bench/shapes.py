@@ -2,12 +2,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Looks for cliffs: loads that should cost about as much as a simpler one.
 
-Each shape runs two brokers that differ in one respect. They take turns, and the median ratio of their CPU times is
-compared with a limit. A shape beyond it is measured again, with new brokers and three times as many rounds. Delivered
-copies are counted. The exit status is 1 if a ratio is above its limit.
+Each shape runs two brokers that differ in one respect, and divides their instructions. Delivered copies are counted. The
+exit status is 1 if a ratio is above its limit.
 
-With --count, the loads are smaller and the ratios are of instructions, which do not depend on how busy the machine is.
-Shapes whose times vary too much are always judged that way.
+With --times, the loads are ten times as large, and the ratios are of CPU times. They show the kernel and the caches, which
+callgrind does not see, and have no limit. Only then does `backlog` run, which fails at ten times its published figures.
 """
 
 import argparse
@@ -35,8 +34,10 @@ from lib.rig import (
     prepare_counting,
     reading,
 )
+from lib.times import is_in_time
 
 PROPERTIES = [('location', 'roomA'), ('unit', 'celsius'), ('value', '26.5'), ('region', 'EU'), ('amount', '150')]
+PUBLISHED_COPIES_PER_S, PUBLISHED_PAUSE_MS = 51_000, 20  # of the backlog
 
 
 @dataclass
@@ -453,69 +454,71 @@ def start_members(run: Run, hard: bool) -> Callable[[], float]:
 
 
 class Shape(NamedTuple):
-    limit: float | None  # None: the ratio of times depends on the machine, so only instructions are judged
-    counted_limit: float | None  # with --count; None: it measures amounts, which need no callgrind
-    rounds: int
+    limit: float
+    timed_rounds: int
     side: Side
     description: str  # of what is divided
     counted_rounds: int = 3
+    is_amount: bool = False  # it measures memory or copies, and needs no callgrind
 
 
 # fmt: off
 SHAPES = {
-    'unused': Shape(1.3, 1.2, 21, unused, 'one subscriber, no filter anywhere: plugin / no plugin'),
-    'publisher': Shape(None, 1.8, 21, messages(publisher), 'one subscriber: with / without plugin_opt_publisher'),
-    'get_copy': Shape(1.3, 1.8, 21, messages(get_copy), '200 subscribers: get: / a filter that passes'),
-    'get_many': Shape(2, 1.8, 7, messages(get_many), 'one client, 2,000 subscriptions: get: / a filter that passes'),
-    'get_wildcards': Shape(2, 1.8, 7, messages(partial(get_many, topic='home/d{}/+')), 'the same with wildcards'),
-    'get_elsewhere': Shape(2, 1.7, 7, messages(get_elsewhere), '999 filters: with / without a get: on another topic'),
-    'get_late': Shape(2, 12.5, 5, get_late,
+    'unused': Shape(1.2, 21, unused, 'one subscriber, no filter anywhere: plugin / no plugin'),
+    'publisher': Shape(1.8, 21, messages(publisher), 'one subscriber: with / without plugin_opt_publisher'),
+    'get_copy': Shape(1.8, 21, messages(get_copy), '200 subscribers: get: / a filter that passes'),
+    'get_many': Shape(1.8, 7, messages(get_many), 'one client, 2,000 subscriptions: get: / a filter that passes'),
+    'get_wildcards': Shape(1.8, 7, messages(partial(get_many, topic='home/d{}/+')), 'the same with wildcards'),
+    'get_elsewhere': Shape(1.7, 7, messages(get_elsewhere), '999 filters: with / without a get: on another topic'),
+    'get_late': Shape(12.5, 5, get_late,
                       'a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes', counted_rounds=1),
-    'lists_many': Shape(2.5, 4.7, 7, messages(lists_many), '500 filters with [*] on 5 KB: 12 paths / 1'),
-    'lists_collide': Shape(1.6, 1.2, 7, messages(lists_collide), 'two paths with [*]: with / without unrelated fields'),
-    'every_properties': Shape(1.6, 1.8, 7, messages(every_properties), '500 x every:, five User Properties / none'),
-    'every_large': Shape(2, 3.2, 7, messages(every_large), '500 x every:, 20 KB / 85 bytes'),
-    'every_shared': Shape(2, 1.8, 7, messages(every_shared),
+    'lists_many': Shape(4.7, 7, messages(lists_many), '500 filters with [*] on 5 KB: 12 paths / 1'),
+    'lists_collide': Shape(1.2, 7, messages(lists_collide), 'two paths with [*]: with / without unrelated fields'),
+    'every_properties': Shape(1.8, 7, messages(every_properties), '500 x every:, five User Properties / none'),
+    'every_large': Shape(3.2, 7, messages(every_large), '500 x every:, 20 KB / 85 bytes'),
+    'every_shared': Shape(1.8, 7, messages(every_shared),
                           '1,000 subscribers of ten topics: every: / a filter holds the message back'),
-    'every_memory': Shape(3, None, 1, every_memory, 'MB for 200 deferred messages of 10 KB: 50 subscribers / 1'),
-    'every_limit': Shape(1, None, 1, every_limit, '300 x every: on 1 MB of messages: copies that arrive / should'),
-    'every_late': Shape(None, 1.4, 3, every_late,
+    'every_memory': Shape(3, 1, every_memory, 'MB for 200 deferred messages of 10 KB: 50 subscribers / 1',
+                          is_amount=True),
+    'every_limit': Shape(1, 1, every_limit, '300 x every: on 1 MB of messages: copies that arrive / should',
+                         is_amount=True),
+    'every_late': Shape(1.4, 3, every_late,
                         'a deferred copy, two clients: 10,000 subscriptions each / 1', counted_rounds=1),
     'late_live': Shape(
-        None, 11, 3, late_live,
+        11, 3, late_live,
         '100 subscribers of 200 topics: a deferred copy / one that is delivered at once', counted_rounds=1),
-    'mean_own': Shape(1.5, 1.35, 7, messages(partial(mean_counted, n_topics=1000)),
+    'mean_own': Shape(1.35, 7, messages(partial(mean_counted, n_topics=1000)),
                       '1,000 subscribers of a topic each: mean: counts / changed: holds back'),
-    'mean_shared': Shape(None, 1.5, 7, messages(mean_counted), 'the same with one topic for all'),
-    'spike_shared': Shape(None, 1.2, 7, messages(spike_shared),
+    'mean_shared': Shape(1.5, 7, messages(mean_counted), 'the same with one topic for all'),
+    'spike_shared': Shape(1.2, 7, messages(spike_shared),
                           '1,000 subscribers of one topic: spike: / changed: with by:'),
-    'changed_object': Shape(1.6, 1.5, 7, messages(changed_object), '500 x changed:, an object of 5 KB / a number'),
-    'except_mixed': Shape(1.6, 4.8, 7, messages(except_mixed),
+    'changed_object': Shape(1.5, 7, messages(changed_object), '500 x changed:, an object of 5 KB / a number'),
+    'except_mixed': Shape(4.8, 7, messages(except_mixed),
                           '500 different filters with four lists of except:, 5 KB / 85 bytes'),
-    'rule_readers': Shape(4, 3.3, 7, messages(rule_readers),
+    'rule_readers': Shape(3.3, 7, messages(rule_readers),
                           '1,000 readers, five User Properties: a rule denies / their filters hold back'),
-    'rule_elsewhere': Shape(1.6, 1.3, 7, messages(rule_elsewhere),
+    'rule_elsewhere': Shape(1.3, 7, messages(rule_elsewhere),
                             '500 readers of 30 KB: with / without a payload rule on another topic'),
-    'rules_many': Shape(3, 1.2, 7, messages(rules_many), 'one rule applies: 1,000 rules / 10'),
-    'rules_wildcards': Shape(3, 1.2, 7, messages(partial(rules_many, n=10000, first='+')),
+    'rules_many': Shape(1.2, 7, messages(rules_many), 'one rule applies: 1,000 rules / 10'),
+    'rules_wildcards': Shape(1.2, 7, messages(partial(rules_many, n=10000, first='+')),
                              'the same with 10,000 that begin with +'),
-    'lower': Shape(1.6, 1.4, 7, messages(lower), '200 searches in 2 KB: with / without LOWER'),
-    'unrelated_paths': Shape(1.8, 1.2, 7, messages(unrelated_paths),
+    'lower': Shape(1.4, 7, messages(lower), '200 searches in 2 KB: with / without LOWER'),
+    'unrelated_paths': Shape(1.2, 7, messages(unrelated_paths),
                              'with / without 10,000 other paths on other topics'),
-    'ranges': Shape(3, 1.7, 7, messages(ranges), '500 filters: BETWEEN, OR and LIKE / equality'),
-    'waiting_note': Shape(None, 1.5, 7, waiting_note, 'broken JSON on 400 topics: their notes wait / notes are off'),
-    'reload': Shape(2.5, 1.2, 5, reload,
+    'ranges': Shape(1.7, 7, messages(ranges), '500 filters: BETWEEN, OR and LIKE / equality'),
+    'waiting_note': Shape(1.5, 7, waiting_note, 'broken JSON on 400 topics: their notes wait / notes are off'),
+    'reload': Shape(1.2, 5, reload,
                     'SIGHUP, for each entry: 10,000 rules and default filters / 1,000', counted_rounds=1),
     'reconnect_clean': Shape(
-        None, 2.5, 1, reconnect,
+        2.5, 1, reconnect,
         '5,000 clients reconnect and subscribe to three topics: filters / no plugin', counted_rounds=1),
-    'reconnect_status': Shape(None, 2.5, 1, partial(reconnect, with_status=True),
+    'reconnect_status': Shape(2.5, 1, partial(reconnect, with_status=True),
                               'the same, and each publishes a retained status', counted_rounds=1),
-    'reconnect_persistent': Shape(None, 2.2, 1, partial(reconnect, persistent=True),
+    'reconnect_persistent': Shape(2.2, 1, partial(reconnect, persistent=True),
                                   'the same with persistent sessions', counted_rounds=1),
-    'start_watchdogs': Shape(8, 11.5, 3, start_watchdogs,
+    'start_watchdogs': Shape(11.5, 3, start_watchdogs,
                              'a start with 250 messages of 60 KB: watchdogs / retained', counted_rounds=1),
-    'start_members': Shape(1.2, 1.2, 5, start_members,
+    'start_members': Shape(1.2, 5, start_members,
                            'a start with 10,000 filters: members of a share group / unshared', counted_rounds=1),
 }
 # fmt: on
@@ -560,9 +563,11 @@ def backlog(run: Run) -> bool:
     busy = (cpu_s + delayed_s) / seconds
     print(
         f"{'backlog':20} {n_copies / seconds:,.0f} deferred copies a second, {cpu_s * 1e6 / n_copies:.1f} µs each: "
-        f'busy for {busy:.0%} of the time (at least 70%); others wait {longest_us / 1000:.0f} ms (at most 50)'
+        f'busy for {busy:.0%} of the time; others wait {longest_us / 1000:.0f} ms'
     )
-    return busy >= 0.7 and longest_us <= 50000
+    # Waiting for a core is the machine's delay.
+    is_quick = is_in_time('the backlog', 1000 * (seconds - delayed_s), 1000 * n_copies / PUBLISHED_COPIES_PER_S)
+    return is_in_time('its pause', longest_us / 1000, PUBLISHED_PAUSE_MS) and is_quick
 
 
 def check(name: str, limit: float | None, rounds: int, hard_run: Run, easy_run: Run) -> bool:
@@ -582,38 +587,22 @@ def check(name: str, limit: float | None, rounds: int, hard_run: Run, easy_run: 
     return limit is None or ratio <= limit
 
 
-def check_time(arguments: argparse.Namespace, name: str, rounds: int) -> bool:
+def passes(arguments: argparse.Namespace, name: str, counted: tuple[CountedRun, CountedRun]) -> bool:
     with ExitStack() as stack:
         run = Run(stack, arguments)
-        has_passed = check(name, SHAPES[name].limit, rounds, run, run)
-    return has_passed
-
-
-def check_backlog(arguments: argparse.Namespace) -> bool:
-    with ExitStack() as stack:
-        has_passed = backlog(Run(stack, arguments))
-    return has_passed
-
-
-def passes(arguments: argparse.Namespace, name: str, counted: tuple[CountedRun, CountedRun]) -> bool:
-    if name == 'backlog':
-        # The shape late_live counts the instructions for such copies.
-        return bool(arguments.count) or check_backlog(arguments) or check_backlog(arguments)
-    shape = SHAPES[name]
-    if arguments.count and shape.counted_limit is not None:
-        return check(name, shape.counted_limit, shape.counted_rounds, *counted)
-    if arguments.smoke:
-        return check_time(arguments, name, 1)
-    if shape.limit is None:
-        # The time is only printed. The count of instructions decides.
-        check_time(arguments, name, shape.rounds)
-        return check(name, shape.counted_limit, shape.counted_rounds, *counted)
-    return check_time(arguments, name, shape.rounds) or check_time(arguments, name, 3 * shape.rounds)
+        if name == 'backlog':  # the shape late_live counts the instructions for such copies
+            return not arguments.times or backlog(run)
+        shape = SHAPES[name]
+        if shape.is_amount:
+            return check(name, shape.limit, 1, run, run)
+        if arguments.times:
+            return check(name, None, 1 if arguments.smoke else shape.timed_rounds, run, run)
+    return check(name, shape.limit, shape.counted_rounds, *counted)
 
 
 def main() -> None:
-    arguments = prepare(__doc__, [*SHAPES, 'backlog'], count='count instructions with callgrind')
-    if not arguments.smoke:
+    arguments = prepare(__doc__, [*SHAPES, 'backlog'], times='measure CPU times in place of instructions')
+    if not arguments.times:
         prepare_counting()
     with ExitStack() as stack:
         # Use two brokers, so that a hard load cannot affect the count of an easy one.

@@ -2,19 +2,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Instructions of the whole broker for a message of 10 metrics, as Sparkplug B and as the JSON that it decodes to.
 
-The exit status is 1 if Sparkplug costs more than 2.2 times as much as JSON. To compare JSON with an older version,
-run "--plugin OLD.so json".
+budget.py limits their ratio. To compare JSON with an older version, run "--plugin OLD.so json".
 """
 
 import struct
-import sys
 from contextlib import ExitStack
 from dataclasses import dataclass
 
 from cluster import text
 from lib.rig import PUBLISH, CountedMosquitto, message, prepare, publication, with_length
 
-LIMIT = 2.2
 FORMATS = {'formats': [{'topic': 'spBv1.0/#', 'format': 'sparkplug'}]}
 NAMES = ['Temp', 'Pressure', 'Flow', 'Level', 'Current', 'Voltage', 'Speed', 'Count', 'Running', 'Alarm']
 TYPES = {float: 9, int: 3, bool: 11}
@@ -113,19 +110,16 @@ def count_templates(mosquitto: str, plugin: str) -> float:
     return instructions
 
 
-def main() -> int:
+def main() -> None:
     arguments = prepare(__doc__, list(LOADS))
     n = 500 if arguments.smoke else 4000
     costs = {}
     for name in arguments.names:
         costs[name] = LOADS[name].cost(arguments.mosquitto, arguments.plugin, n)
         print(f'{name:22} {costs[name]:8.0f} instructions', flush=True)
-    if 'json' not in costs or 'sparkplug' not in costs:
-        return 0
-    ratio = costs['sparkplug'] / costs['json']
-    print(f'Sparkplug costs {ratio:.2f} times as much as JSON; the limit is {LIMIT}')
-    return 1 if ratio > LIMIT else 0
+    if 'json' in costs and 'sparkplug' in costs:
+        print(f"Sparkplug costs {costs['sparkplug'] / costs['json']:.2f} times as much as JSON")
 
 
 if __name__ == '__main__':
-    sys.exit(main())
+    main()

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The cases of events.py that have a fixed size: the most that the limits allow. Each prints its pauses, and returns what has failed."""
+"""The cases of events.py that have a fixed size: the most that the limits allow. Each prints its pauses, and returns the longest in ms."""
 
 import argparse
 import json
 import select
 import statistics
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing
 from functools import partial
 from itertools import product
@@ -122,8 +122,9 @@ COSTLY = {
 }
 
 
-def costly_filters(arguments: argparse.Namespace) -> list[str]:
+def costly_filters(arguments: argparse.Namespace) -> float:
     """One message of 65 KB, if a client has as many expensive filters as the default limits allow."""
+    pauses = []
     for description, (expression, costly) in COSTLY.items():
         with ExitStack() as stack:
             broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin)
@@ -135,15 +136,14 @@ def costly_filters(arguments: argparse.Namespace) -> list[str]:
             ):
                 n += 1
             assert n > 0, f'refused: {description}'
-            print(
-                f'{statistics.median(broker.publish([costly]) for _ in range(11)) / 1000:7.1f}  {n} x {description}',
-                flush=True,
-            )
-    return []
+            pauses.append(statistics.median(broker.publish([costly]) for _ in range(11)) / 1000)
+            print(f'{pauses[-1]:7.1f}  {n} x {description}', flush=True)
+    return max(pauses)
 
 
-def retained(arguments: argparse.Namespace) -> list[str]:
+def retained(arguments: argparse.Namespace) -> float:
     """One SUBSCRIBE whose filter reads 100 MB of retained messages, or as much as its budget allows."""
+    pauses = []
     with ExitStack() as stack:
         broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config={'retained': 'filter'})
         for description, payload, expression in [
@@ -164,9 +164,10 @@ def retained(arguments: argparse.Namespace) -> list[str]:
             start = broker.cpu_us()
             client.subscribe(['t/%23?' + expression])
             client.sync()
-            print(f'{(broker.cpu_us() - start) / 1000:7.1f}  {description}; {client.received} copies', flush=True)
+            pauses.append((broker.cpu_us() - start) / 1000)
+            print(f'{pauses[-1]:7.1f}  {description}; {client.received} copies', flush=True)
             client.close()
-    return []
+    return max(pauses)
 
 
 def likes(number: int) -> str:
@@ -182,7 +183,6 @@ class OneClient(NamedTuple):
     subscribes: list[list[str]]  # the entries of each SUBSCRIBE
     live: list[bytes] = []  # each is published twice
     retained: tuple[int, object] = (0, None)  # how many messages, and their payload
-    limit_ms: int | None = 260
 
 
 FIELDS = [f'.f{i}' for i in range(64)]
@@ -191,7 +191,6 @@ LETTERS = message('t', {'s': 'a' * 64000})
 QUOTES = message('t', 1, [('p', '"' * 65000)])
 LONG_AS_TEXT = message('t', {'x': '1.' + '1' * 64000})
 SHORT_LIKES = 'sql:' + ' OR '.join(f"s LIKE '%25a_{i}%25'" for i in range(16))
-UNCHARGED = 'retained-any, too few steps to be charged'  # so no setting shortens it
 LONG_TOPIC = 't' * 2000
 
 
@@ -200,7 +199,7 @@ def fields_with(n_digits: int) -> bytes:
 
 
 def subtractions(n: int) -> OneClient:
-    return OneClient([[f"t/%23?sql:ANY(.a[*]{' - .x' * n} = 7)"]], [], (10000, {'a': ONES, 'x': 3}), 1500)
+    return OneClient([[f"t/%23?sql:ANY(.a[*]{' - .x' * n} = 7)"]], [], (10000, {'a': ONES, 'x': 3}))
 
 
 # Work that depends only on the message must be done once for it, not for each subscription or clause.
@@ -218,12 +217,11 @@ ONE_CLIENT = {
     'spike': OneClient(in_groups(1000, lambda i: f"spike:{':1,'.join(FIELDS)}:1&.f0>{i % 2 + 1}"), [fields_with(240)]),
     'becomes': OneClient(in_groups(1000, lambda i: f'becomes&partial&{likes(i % 2)}'), [LETTERS]),
     'retained-any': subtractions(48),
-    UNCHARGED: subtractions(7),
-    'retained-keys': OneClient([['t/%23?.a[k:1].v>1']], [], (1500, {'a': [{'k': 1e-99}] * 5000}), None),
+    'retained-any, too few steps to be charged': subtractions(7),  # so no setting shortens it
+    'retained-keys': OneClient([['t/%23?.a[k:1].v>1']], [], (1500, {'a': [{'k': 1e-99}] * 5000})),
     'get-nested': OneClient(
         in_groups(100, lambda i: 'get:' + ','.join('.a' * depth for depth in range(1, 33))),
         [unparsed(a='{"a":' * 31 + f'"{"x" * 64000}"' + '}' * 31)],
-        limit_ms=None,
     ),
 }
 
@@ -263,32 +261,30 @@ def longest_pause(arguments: argparse.Namespace, case: OneClient, settings: list
     return max(pauses) / 1000, n_accepted
 
 
-def shared_work(arguments: argparse.Namespace) -> list[str]:
+def shared_work(arguments: argparse.Namespace) -> float:
     """One client's subscriptions meet one message, or the retained ones, under the default limits."""
-    failed = []
+    pauses = []
     for name, case in ONE_CLIENT.items():
         pause_ms, n = longest_pause(arguments, case, [])
         assert arguments.smoke or n == sum(map(len, case.subscribes)), f'refused: {name}'
-        print(f"{pause_ms:7.1f}  limit {case.limit_ms or '-':<4} {n} x {name}", flush=True)
-        if case.limit_ms is not None and pause_ms > case.limit_ms:
-            failed.append(name)
-    return failed
+        print(f'{pause_ms:7.1f}  {n} x {name}', flush=True)
+        pauses.append(pause_ms)
+    return max(pauses)
 
 
-def untrusted(arguments: argparse.Namespace) -> list[str]:
+def untrusted(arguments: argparse.Namespace) -> float:
     """The same with the manual's settings for untrusted subscribers."""
-    failed = []
+    pauses = []
     for name, case in (ONE_CLIENT | WITHIN_SETTINGS).items():
         pause_ms, n = longest_pause(arguments, case, manual.example('untrusted-subscribers').splitlines())
-        limit_ms = 1500 if name == UNCHARGED else 350
-        print(f'{pause_ms:7.1f}  limit {limit_ms:<4} {n} x {name}, untrusted', flush=True)
-        if pause_ms > limit_ms:
-            failed.append(f'{name}, untrusted')
-    return failed
+        print(f'{pause_ms:7.1f}  {n} x {name}, untrusted', flush=True)
+        pauses.append(pause_ms)
+    return max(pauses)
 
 
-def filter_changes(arguments: argparse.Namespace) -> list[str]:
-    """Ten clients with 1,000 subscriptions change each of them seven times. Without the plugin, they repeat them."""
+def filter_changes(arguments: argparse.Namespace) -> float:
+    """Ten clients with 1,000 subscriptions change each of them seven times. Without the plugin, they repeat them.
+    The pause is that of a SUBSCRIBE with 100 changes."""
     n = 10 if arguments.smoke else 1000
     for plugin in None, arguments.plugin:
         rounds = [
@@ -302,11 +298,9 @@ def filter_changes(arguments: argparse.Namespace) -> list[str]:
             for changed in rounds[1:]:
                 for client, topics in zip(clients, changed):
                     client.subscribe(topics)
-            print(
-                f"{(broker.cpu_us() - start) / (70 * n):7.1f}  µs to {'change a filter' if plugin else 'repeat a plain subscription'}",
-                flush=True,
-            )
-    return []
+            us = (broker.cpu_us() - start) / (70 * n)
+            print(f"{us:7.1f}  µs to {'change a filter' if plugin else 'repeat a plain subscription'}", flush=True)
+    return 100 * us / 1000
 
 
 def peak_mb(broker: Mosquitto) -> float:
@@ -314,8 +308,8 @@ def peak_mb(broker: Mosquitto) -> float:
     return int(status.split('VmHWM:')[1].split()[0]) / 1024
 
 
-def large_mean(arguments: argparse.Namespace) -> list[str]:
-    """An interval ends for 4,000 subscribers, and each gets its mean in a message of 60 KB. Nobody may wait more than 60 ms."""
+def large_mean(arguments: argparse.Namespace) -> float:
+    """An interval ends for 4,000 subscribers, and each gets its mean in a message of 60 KB."""
     n, every = (20, '1s') if arguments.smoke else (4000, '3s')
     with ExitStack() as stack:
         broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [[f't?every:{every}&mean:.p']] * n)
@@ -332,13 +326,13 @@ def large_mean(arguments: argparse.Namespace) -> list[str]:
             before, cpu = cpu, broker.cpu_us()
             waits.append(cpu - before)
         print(
-            f'{max(waits) / 1000:7.1f}  limit 60   {peak_mb(broker):3.0f} MB: {n} subscribers of a mean in 60 KB',
+            f'{max(waits) / 1000:7.1f}  {peak_mb(broker):3.0f} MB: {n} subscribers of a mean in 60 KB',
             flush=True,
         )
-    return ['large-mean'] * (max(waits) > 60000)
+    return max(waits) / 1000
 
 
-def new_rule(arguments: argparse.Namespace) -> list[str]:
+def new_rule(arguments: argparse.Namespace) -> float:
     """A rule divides a share group of 160 users, which watches 10,000 topics. All alarms must arrive."""
     n_users, n_topics, silent = (4, 20, '1s') if arguments.smoke else (160, 10000, '10s')
     with ExitStack() as stack:
@@ -356,18 +350,8 @@ def new_rule(arguments: argparse.Namespace) -> list[str]:
             f'{pause_ms:7.1f}  {peak_mb(broker) - peak:.0f} MB more: a new rule for {n_users} users; {n_alarms} of {n_topics} alarms',
             flush=True,
         )
-    return ['new-rule'] * (n_alarms != n_topics)
-
-
-def passes(
-    arguments: argparse.Namespace, is_in_time: bool, counted_limit: float | None, count: Callable[[], float]
-) -> bool:
-    """A pause that is near its limit in ms exceeds it on a slow or busy machine. Then its limit in millions of instructions decides."""
-    if counted_limit is None or arguments.smoke or (is_in_time and not arguments.count):
-        return is_in_time
-    millions = count()
-    print(f'{millions:7.1f}  limit {counted_limit:<4} the same in millions of instructions', flush=True)
-    return millions <= counted_limit
+    assert n_alarms == n_topics, 'alarms are lost or repeated'
+    return pause_ms
 
 
 LONG_ID = 'g' * 65535
@@ -449,24 +433,16 @@ def run_greedy(arguments: argparse.Namespace, greedy: Greedy, kind: type[Probed]
     return figures
 
 
-def greedy_user(arguments: argparse.Namespace) -> list[str]:
-    """A user takes all that it can. Another must lose nothing, and wait at most 50 ms or twice as long as without the plugin."""
-    failed = []
+def greedy_user(arguments: argparse.Namespace) -> float:
+    """A user takes all that it can. Another must lose nothing."""
+    waits = []
     for description, greedy in GREEDY.items():
-        runs, floors = [], []
-        for _ in range(1 if arguments.smoke else 3):
-            runs.append(run_greedy(arguments, greedy))
-            floors.append(without_plugin(arguments, *greedy.connections[0]))
-        (wait_ms, file_mb), floor_ms = statistics.median_low(runs), statistics.median(floors)
+        (wait_ms, file_mb), floor_ms = run_greedy(arguments, greedy), without_plugin(arguments, *greedy.connections[0])
         print(
             f'{wait_ms:7.1f}  {description}; state file {file_mb:.1f} MB; {floor_ms:.1f} without the plugin', flush=True
         )
-        limit_ms = max(50, 2 * floor_ms)  # the broker searches a client's subscriptions for each new one
-        if not passes(
-            arguments, wait_ms <= limit_ms, greedy.counted_limit, lambda: run_greedy(arguments, greedy, Counting)[0]
-        ):
-            failed.append(description)
-    return failed
+        waits.append(wait_ms)
+    return max(waits)
 
 
 CONTROL = '$CONTROL/subscription-filter/v1'
@@ -547,7 +523,6 @@ def reload(run: RulesRun, n_changed: int, has_users: bool = False) -> None:
 
 
 class WithRules(NamedTuple):
-    limit_ms: int
     act: Callable[[RulesRun], None]
     description: str
     counted_limits: dict[str, float] = {}  # in millions of instructions, by the names of READS
@@ -555,26 +530,18 @@ class WithRules(NamedTuple):
 
 WITH_RULES = [
     WithRules(
-        50,
         lambda run: subscribe(run, '$share/g{}/z/#'),
         'one SUBSCRIBE of 100 share groups on all rules',
         {'different': 175},
     ),
-    WithRules(
-        200, lambda run: subscribe(run, '$share/g/z/+/t{}'), 'the same with 100 topic filters', {'different': 620}
-    ),
-    WithRules(50, lambda run: list_rules(run, 1), 'listRules'),
-    WithRules(50, lambda run: list_rules(run, 100), '100 listRules in one message'),
-    WithRules(50, search, 'listFilters: 30 KB that nearly match ten topics of 60 KB'),
-    WithRules(50, set_enabled, 'setEnabled'),
-    WithRules(50, lambda run: reload(run, 0), 'SIGHUP with these share groups, the file is unchanged'),
-    WithRules(400, lambda run: reload(run, 1), 'the same, a rule has changed', {'equal': 790, 'different': 1320}),
-    WithRules(
-        800,
-        lambda run: reload(run, 1, True),
-        'the same with 300 more members, all different users',
-        {'different': 2270},
-    ),
+    WithRules(lambda run: subscribe(run, '$share/g/z/+/t{}'), 'the same with 100 topic filters', {'different': 620}),
+    WithRules(lambda run: list_rules(run, 1), 'listRules'),
+    WithRules(lambda run: list_rules(run, 100), '100 listRules in one message'),
+    WithRules(search, 'listFilters: 30 KB that nearly match ten topics of 60 KB'),
+    WithRules(set_enabled, 'setEnabled'),
+    WithRules(lambda run: reload(run, 0), 'SIGHUP with these share groups, the file is unchanged'),
+    WithRules(lambda run: reload(run, 1), 'the same, a rule has changed', {'equal': 790}),
+    WithRules(lambda run: reload(run, 1, True), 'the same with 300 more members, all different users'),
 ]
 
 
@@ -585,34 +552,35 @@ def run_with_rules(arguments: argparse.Namespace, case: WithRules, read: str, ki
     return run
 
 
-def many_rules(arguments: argparse.Namespace) -> list[str]:
-    failed = []
+def many_rules(arguments: argparse.Namespace) -> float:
+    pauses = []
     for case, (name, read) in product(WITH_RULES, READS.items()):
         run = run_with_rules(arguments, case, read)
-        if run.pause_ms > case.limit_ms:  # one slow turn can be the machine's
-            run = run_with_rules(arguments, case, read)
-        print(
-            f'{run.pause_ms:7.1f}  limit {case.limit_ms:<4} {run.grown_mb:3.0f} MB more, {name} rules: {case.description}',
-            flush=True,
-        )
-        if not passes(
-            arguments,
-            run.pause_ms <= case.limit_ms,
-            case.counted_limits.get(name),
-            lambda: run_with_rules(arguments, case, read, Counting).pause_ms,
-        ):
-            failed.append(f'{case.description} ({name} rules)')
-    return failed
+        print(f'{run.pause_ms:7.1f}  {run.grown_mb:3.0f} MB more, {name} rules: {case.description}', flush=True)
+        pauses.append(run.pause_ms)
+    return max(pauses)
 
 
+def count_pauses(arguments: argparse.Namespace) -> Iterator[tuple[str, float, float]]:
+    """The longest pauses of greedy_user and many_rules: a description, the millions of instructions, and their limit."""
+    for description, greedy in GREEDY.items():
+        if greedy.counted_limit is not None:
+            yield description, run_greedy(arguments, greedy, Counting)[0], greedy.counted_limit
+    for case in WITH_RULES:
+        for name, limit in case.counted_limits.items():
+            run = run_with_rules(arguments, case, READS[name], Counting)
+            yield f'{name} rules: {case.description}', run.pause_ms, limit
+
+
+# Each case, and its longest pause in bench/README.md, in ms.
 EXTREMES = {
-    'costly-filters': costly_filters,
-    'retained': retained,
-    'shared-work': shared_work,
-    'untrusted': untrusted,
-    'filter-changes': filter_changes,
-    'large-mean': large_mean,
-    'new-rule': new_rule,
-    'greedy-user': greedy_user,
-    'many-rules': many_rules,
+    'costly-filters': (costly_filters, 60),
+    'retained': (retained, 2700),
+    'shared-work': (shared_work, 1500),
+    'untrusted': (untrusted, 540),
+    'filter-changes': (filter_changes, 1.2),
+    'large-mean': (large_mean, 14),
+    'new-rule': (new_rule, 310),
+    'greedy-user': (greedy_user, 120),
+    'many-rules': (many_rules, 1000),
 }

@@ -41,11 +41,6 @@ class Shape:
     threshold: Callable[[int], int] = lambda i: i  # subscriptions with equal thresholds have equal filters
     has_tenants: bool = False
 
-    @property
-    def counted_part(self) -> int:
-        """Each tenant's message meets all groups, so preparing the whole fleet would take callgrind many minutes."""
-        return 4 if self.has_tenants else 1
-
     def user(self, client: int) -> str:
         return f'user{client if self.has_tenants else client % 4}'
 

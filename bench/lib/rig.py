@@ -50,6 +50,8 @@ ROOT = Path(__file__).resolve().parents[2]
 TIMEOUT_S = 300
 SKIPPED = 77  # the exit status of a test that cannot run here
 
+os.environ.pop('MALLOC_PERTURB_', None)  # meson sets it, and then malloc and free fill their memory
+
 
 def exit_in_order(*_: object) -> None:
     """Stops the brokers. A second SIGTERM, as from timeout(1), must not interrupt that."""
@@ -341,7 +343,6 @@ def skip(reason: str) -> None:
 
 
 def prepare_counting() -> None:
-    os.environ.pop('MALLOC_PERTURB_', None)  # meson sets it, and then malloc and free fill their memory
     if shutil.which('valgrind') is None:
         skip('valgrind is not installed')
 

@@ -52,8 +52,7 @@ def run(*command: str | Path) -> None:
         raise ChildProcessError(f'{command[0]} has failed:\n{done.stdout[-5000:]}')
 
 
-def compile_into(folder: Path, commit: str) -> None:
-    """Without the optimiser, which would take three times as long."""
+def compile_into(folder: Path, commit: str, build_type: str) -> None:
     prefix = Path(os.environ['MOSQUITTO']).resolve().parent.parent
     with tempfile.TemporaryDirectory(prefix='subfilter-commit-') as temporary:
         source = Path(temporary)
@@ -65,7 +64,7 @@ def compile_into(folder: Path, commit: str) -> None:
             source / 'build',
             source,
             f'-Dmosquitto_prefix={prefix}',
-            '--buildtype=plain',
+            f'--buildtype={build_type}',
             '-Dtests=false',
             '-Dbench=false',
             '-Dexamples=false',
@@ -75,14 +74,16 @@ def compile_into(folder: Path, commit: str) -> None:
             Path(shutil.copy(source / 'build' / target, folder / 'new')).rename(folder / Path(target).name)
 
 
-def build(commit: str) -> Build:
-    folder = CACHE / resolve(commit)
+def build(commit: str, build_type: str = 'plain') -> Build:
+    """Tests do without the optimiser, which would take three times as long."""
+    commit = resolve(commit)
+    folder = CACHE / f'{commit}-{build_type}'
     files = [folder / Path(target).name for target in TARGETS]
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / 'lock', 'w') as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # tests that start together would each compile it
         if not all(file.exists() for file in files):
-            compile_into(folder, folder.name)
+            compile_into(folder, commit, build_type)
     return Build(*map(str, files))
 
 
