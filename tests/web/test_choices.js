@@ -802,8 +802,10 @@ const cases = {
             [ALARM, 'gw .rssi', 'where', {}, 'gw?becomes&where:sql:.rssi IS NOT NULL&.v>30'],
             [ALARM, 'gw .rssi', 'where', {relation: '='}, 'gw?becomes&where:.rssi=-66&.v>30'],
             [ALARM, 'gw .v', 'where', {relation: '<', value: '100'}, 'gw?becomes&where:.v<100&.v>30'],
-            ...[{value: '30'}, {value: '35'}, {relation: '<', value: '-100'}].map((typed) =>
+            ...[{value: '30'}, {value: '35'}, {relation: '<', value: '-100'}, {relation: '=', value: '9'}].map((typed) =>
                 [ALARM, 'gw .v', 'where', typed, 'That would also ignore messages which raise or end the alarm.']),
+            ['gw?becomes&.v<=5', 'gw .v', 'where', {value: '100'}, 'gw?becomes&where:.v<=100&.v<=5'],
+            ['gw?becomes&.v<=5', 'gw .v', 'where', {value: '-100'}, 'That would also ignore messages which raise or end the alarm.'],
             ['gw?becomes&where:.type=hum&where:.port=2&.v>30', 'gw .type', 'where', {}, 'gw?becomes&where:.type=temp&where:.port=2&.v>30'],
             ["gw?becomes&where:sql:.type <> 'a&b=c'&sql:.v > 30", 'gw .v', 'condition', {value: '5'}, "gw?becomes&where:sql:.type <> 'a&b=c'&sql:.v > 5"],
             ['gw?.type=temp', 'gw .v', 'once', {}, ['New alarm: gw?becomes&.v<9',

@@ -65,9 +65,10 @@ function selectorItems(filter, field, message) {
 function typedSelector(filter, condition) {
     const {field, relation} = condition;
     const ignores = (/** @type {Comparison} */ {value}) =>
+        relation == '=' ||
         value == field.value ||
         (isThreshold(relation) &&
-            (relation == '<' ? Number(value) > numberIn(field) : Number(value) < numberIn(field)));
+            (relation[0] == '<' ? Number(value) > numberIn(field) : Number(value) < numberIn(field)));
     if (optionIn(filter, NEEDS_CONDITION) && comparisonsOf(partsOf(filter), field).some(ignores))
         throw new BadBox('value', 'That would also ignore messages which raise or end the alarm.');
     return selectorFor(condition);
