@@ -16,7 +16,7 @@ from functools import partial
 from random import Random
 
 import sparkplug
-from lib.rig import CountedMosquitto, compact, prepare, publication, skip
+from lib.rig import CountedMosquitto, compact, prepare, prepare_counting, publication, skip
 
 from proto_wire import compiled, f  # rig has put tests/support on the path
 
@@ -166,6 +166,7 @@ RATIOS = [
 
 def main() -> int:
     arguments = prepare(__doc__, list(LOADS))
+    prepare_counting()
     costs = {}
     for name in arguments.names:
         costs[name] = LOADS[name].cost(arguments.mosquitto, arguments.plugin)

@@ -284,7 +284,7 @@ def untrusted(arguments: argparse.Namespace) -> float:
 
 def filter_changes(arguments: argparse.Namespace) -> float:
     """Ten clients with 1,000 subscriptions change each of them seven times. Without the plugin, they repeat them.
-    The pause is that of a SUBSCRIBE with 100 changes."""
+    The pause is that of one change."""
     n = 10 if arguments.smoke else 1000
     for plugin in None, arguments.plugin:
         rounds = [
@@ -300,7 +300,7 @@ def filter_changes(arguments: argparse.Namespace) -> float:
                     client.subscribe(topics)
             us = (broker.cpu_us() - start) / (70 * n)
             print(f"{us:7.1f}  µs to {'change a filter' if plugin else 'repeat a plain subscription'}", flush=True)
-    return 100 * us / 1000
+    return us / 1000
 
 
 def peak_mb(broker: Mosquitto) -> float:
@@ -572,13 +572,13 @@ def count_pauses(arguments: argparse.Namespace) -> Iterator[tuple[str, float, fl
             yield f'{name} rules: {case.description}', run.pause_ms, limit
 
 
-# Each case, and its longest pause in bench/README.md, in ms.
+# Each case, and its longest pause in bench/README.md or docs/reference/limits.md, in ms.
 EXTREMES = {
     'costly-filters': (costly_filters, 60),
     'retained': (retained, 2700),
     'shared-work': (shared_work, 1500),
     'untrusted': (untrusted, 540),
-    'filter-changes': (filter_changes, 1.2),
+    'filter-changes': (filter_changes, 0.012),
     'large-mean': (large_mean, 14),
     'new-rule': (new_rule, 310),
     'greedy-user': (greedy_user, 120),

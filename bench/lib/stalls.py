@@ -154,7 +154,7 @@ class Stall:
     size: int  # N
     run: Callable[[Probed, int], Cost]
     settings: tuple[str, ...] = ()
-    is_quadratic: bool = False  # bench/README.md says so, and only a loss fails
+    is_quadratic: bool = False  # bench/README.md says so
 
     def measure(self, arguments: argparse.Namespace, setup: Setup, is_counted: bool) -> Cost:
         with ExitStack() as stack:
