@@ -71,18 +71,25 @@ size_t sf_utf8_write(uint32_t code, char *out) {
     return length;
 }
 
-/* Whether eight bytes are ASCII without a NUL. */
-static bool are_ascii(const char *text) {
+/* Whether `n_words` times eight bytes are ASCII without a NUL. */
+static inline bool are_ascii(const char *text, size_t n_words) {
     const uint64_t ones = UINT64_C(0x0101010101010101);
-    uint64_t word;
-    memcpy(&word, text, sizeof word);
-    return ((word | (word - ones)) & (ones << 7)) == 0;
+    uint64_t bits = 0;
+    for (size_t i = 0; i < n_words; i++) {
+        uint64_t word;
+        memcpy(&word, text + i * sizeof word, sizeof word);
+        bits |= word | (word - ones);
+    }
+    return (bits & (ones << 7)) == 0;
 }
 
 size_t sf_utf8_valid_bytes(const char *text, size_t bytes) {
     size_t at = 0;
+    while (bytes - at >= 32 && are_ascii(text + at, 4)) { /* most text is ASCII to its end */
+        at += 32;
+    }
     while (at < bytes) {
-        if (bytes - at >= 8 && are_ascii(text + at)) {
+        if (bytes - at >= 8 && are_ascii(text + at, 1)) {
             at += 8;
             continue;
         }
