@@ -540,7 +540,7 @@ WITH_RULES = [
     WithRules(search, 'listFilters: 30 KB that nearly match ten topics of 60 KB'),
     WithRules(set_enabled, 'setEnabled'),
     WithRules(lambda run: reload(run, 0), 'SIGHUP with these share groups, the file is unchanged'),
-    WithRules(lambda run: reload(run, 1), 'the same, a rule has changed', {'equal': 790}),
+    WithRules(lambda run: reload(run, 1), 'the same, a rule has changed', {'equal': 850}),
     WithRules(lambda run: reload(run, 1, True), 'the same with 300 more members, all different users'),
 ]
 
