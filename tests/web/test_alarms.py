@@ -362,7 +362,9 @@ def test_only_a_recovery_is_green(width: int) -> None:
     save_picture(f'preview-replaced-{width}')
 
     devices.publish([('freezer/f1', '')], retain=True)
+    says('#delivered', '1 would end one')
     browser.click('#as-list')
+    browser.point_at('$("delivered")')  # the list pauses under the pointer, and the layout has moved it
     says('#messages', '▽ ends the alarm as retired')
     assert browser.run(GREEN, marks) == 0
     devices.publish([freezer(1, -5), freezer(1, -20)])
