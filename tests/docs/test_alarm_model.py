@@ -108,6 +108,29 @@ def test_special_messages():
     assert found == SPECIAL
 
 
+@pytest.mark.parametrize(
+    'words, effects',
+    [
+        ('unavailable Unknown nan -nan', [False, False, False]),
+        ('inf -Infinity ovf', [True, False, False]),
+        ('OFFLINE null', [True, True, False]),
+    ],
+)
+def test_words_that_are_not_readings(words, effects):
+    site = Site()
+    for word in words.split():
+        assert effects_of(site, '.code=7', {'code': 7}, {'code': word}) == effects, word
+        assert effects_of(site, '.state=jam', {'state': 'jam'}, {'state': word}) == [True, True, False], word
+
+
+@pytest.mark.parametrize('value', [None, 'offline', 'unavailable', 'ovf'])
+def test_a_missing_reading_is_a_new_value_only_without_resolve_and_while(value):
+    site = Site()
+    for options, wanted in ('', []), ('&resolve', ['firing']), ('&while&.on=true', ['alarm']):
+        site.watch(f'silent:15m&changed:.t{options}')
+        assert site.play({'on': True, 't': 7}, 10, {'on': True, 't': value}, 5) == wanted, options
+
+
 def test_an_alarm_in_doubt_keeps_its_id_only_with_a_time():
     site = Site()
     site.watch('becomes&resolve&.t>30')
