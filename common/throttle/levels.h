@@ -2,8 +2,8 @@
  *
  * The Sparkplug messages that alarms ignore because of their topic level. Only for this folder. Read throttle.h first.
  *
- * A command is no reading: a setpoint would raise an alarm of `becomes` that no report ends. Nor do commands and deaths
- * show `silent` that a device is alive, and a host's STATE is quiet while the host is healthy.
+ * A command is not a reading: a setpoint would raise an alarm of `becomes` that no report ends. Nor do commands and
+ * deaths show `silent` that a device is alive, and a host's STATE is quiet while the host is healthy.
  *
  * These messages count only if the topic filter or the expression names their level, such as NCMD, or if the topic filter
  * can match only STATE. For `becomes` it is enough that the condition or a where: reads the topic.

@@ -2,7 +2,7 @@
  *
  * wills: tells at READ whether a message is a will that this broker sends. Read scheduler.h first.
  *
- * A will was written before its device died, so it is no recovery or sign of life. No event names it. But any
+ * A will was written before its device died, so it is not a recovery or a sign of life. No event names it. But any
  * other message with a WRITE has a MESSAGE_IN before its first READ (docs/internals/broker.md, F80). So a message is a
  * will if it equals that of the last WRITE, and no event has come since. The broker copies the will in between, so we
  * compare a hash.
