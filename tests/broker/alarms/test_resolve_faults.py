@@ -22,6 +22,20 @@ def test_repeat_keeps_its_id_through_a_restart(store, crashes):
     assert site.hear() == ['recovered A']
 
 
+@pytest.mark.parametrize('store', STORES)
+def test_unacknowledged_end_keeps_its_prefix_and_its_get_through_a_crash(store):
+    prefix = '?becomes&resolve&get:.t&.t>10/'
+    site = Site(prefix + 't/+', store=store)
+    site.say(20, qos=1)
+    assert site.hear() == ['firing A']
+    site.say(5, qos=1)  # the pager does not acknowledge this end
+    site.wait(2)
+    site.save()
+    site.come_back(crashes=True)
+    ends = {(m.topic, m.payload) for m in site.messages() if site.word(m) == 'recovered A'}
+    assert ends == {(prefix + 't/1', b'5')}
+
+
 @pytest.mark.parametrize('qos', [0, 1, 2])
 def test_absent_client_gets_each_pair_in_order(qos):
     site = Site(HOT, 'noise', qos=qos, lines='max_queued_messages 5\n')
