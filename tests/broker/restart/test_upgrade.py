@@ -76,3 +76,34 @@ def test_an_upgrade_is_like_a_restart(store, acl, crashes):
     # A crash loses the earlier reports of `partial`.
     assert {name for name, got in restarted.items() if not got} <= ({'partial'} if crashes else set())
     assert deliveries(PLUGIN, store, acl, crashes) == restarted
+
+
+@pytest.mark.parametrize('crashes', [False, True], ids=['stop', 'crash'])
+@pytest.mark.parametrize('store', ['mosquitto.db', 'sqlite'])
+def test_a_saved_filter_on_a_property_named_where_keeps_its_meaning_and_its_timers(store, crashes):
+    """4.0.0 has saved the key as where:x, however the client had written it."""
+    subscriptions = {
+        'condition': 't?.t>0&where%3Ax=1',
+        'watchdog': 't?silent:10m&where%3Ax=1',
+        'wait': 't?becomes:10m&.t>0&WHERE:x=1&where:x=1',
+        'prefix': '?silent:10m&where:x=1/t',
+        'group': '$share/g/t?silent:10m&where:x=1',
+    }
+    properties = [('where:x', '1'), ('WHERE:x', '1')]
+    with PluginBroker(store=store, plugin=builds.plugin_or_skip('e8b3c551')) as broker:
+        for name, subscription in subscriptions.items():
+            broker.add_client(name, subscription).leave()
+        broker.publisher.publish('t', b'{"t":1}', properties=properties, qos=1)
+        broker.save()
+        broker.wait(2)
+        broker.use(PLUGIN)
+        broker.restart(crashes)
+        broker.wait(2)
+        broker.restart(crashes)  # this reads what the new version has saved
+        clients = {name: broker.add_client(name) for name in subscriptions}
+        broker.publisher.publish('t', b'{"t":2}', properties=[('x', '1')], qos=1)
+        for _ in range(12):
+            broker.wait(60)
+        got = {name: [m.payload for m in client.messages()] for name, client in clients.items()}
+        assert got == dict.fromkeys(subscriptions, [b'{"t":1}'])
+        assert 'not valid now' not in broker.log()
