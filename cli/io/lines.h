@@ -16,7 +16,12 @@ struct line {
 };
 
 /* A line without its line feed and carriage return. */
-struct sf_text line_content(const struct line *line);
+static inline struct sf_text line_content(const struct line *line) {
+    struct sf_text text = {line->text, line->bytes};
+    text.bytes -= text.data[text.bytes - 1] == '\n';
+    text.bytes -= text.bytes > 0 && text.data[text.bytes - 1] == '\r';
+    return text;
+}
 
 /* Receives one line (borrowed). Any result except CLI_OK ends the reading. */
 typedef enum cli_exit take_line_fn(void *user, const struct line *line);

@@ -40,6 +40,9 @@ static size_t skip_separator(struct sf_text line, size_t at) {
 }
 
 struct log_prefix log_prefix_read(struct sf_text line) {
+    if (sf_text_starts_with(line, "{")) { /* a shortcut for the most common lines */
+        return (struct log_prefix){0};
+    }
     const bool has_brackets = sf_text_starts_with(line, "[");
     const struct sf_text stamp = sf_text_from(line, has_brackets);
     struct log_prefix prefix = {0};
