@@ -21,7 +21,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from lib.rig import CountedMosquitto, Mosquitto, StoppedClocks, message, prepare, prepare_counting, reading
-from lib.times import is_in_time, record
+from lib.times import is_in_time, ratio_of, record
 
 SETTINGS = ['persistence true', 'plugin_opt_retained filter']
 CHANGES_PER_S = 10
@@ -136,7 +136,7 @@ def watchdogs(arguments: argparse.Namespace) -> None:
             for _ in range(1 if arguments.smoke else 5)
         ]
         kept_ms, discarded_ms = (statistics.median(times) for times in zip(*rounds))
-        ratio = statistics.median(kept / discarded for kept, discarded in rounds)
+        ratio = statistics.median(ratio_of(kept, discarded) for kept, discarded in rounds)
         print(f'{name:16} keeps in {kept_ms:.0f} ms, discards in {discarded_ms:.0f} ms: {ratio:.2f} times')
         check_pause(arguments, name, kept_ms)
 

@@ -22,7 +22,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, replace
 
 from lib.rig import Client, Mosquitto, message, prepare, reading
-from lib.times import record
+from lib.times import ratio_of, record
 
 BURST, N_READERS, MOST_CONNECTED = 10, 200, 10000
 
@@ -175,7 +175,7 @@ def filters(arguments: argparse.Namespace) -> None:
         costs = dict(zip(shapes, take_turns(crowds, 1 if arguments.smoke else 15)))
     print(f"{'10,000 subscribers':18}       µs  ratio (quartiles)")
     for name, own in costs.items():
-        ratios = sorted(cost / max(base, 1e-9) for cost, base in zip(own, costs[shapes[name].base]))
+        ratios = sorted(ratio_of(cost, base) for cost, base in zip(own, costs[shapes[name].base]))
         low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
         print(
             f'{name:18} {statistics.median(own):8.1f}  {ratio:5.2f} ({low:.2f} to {high:.2f}) / {shapes[name].base}',

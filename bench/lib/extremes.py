@@ -316,7 +316,7 @@ def large_mean(arguments: argparse.Namespace) -> float:
         broker.share_core()
         broker.subscribers = broker.subscribers[:: -n // 20]  # to ask all of them could take longer than the interval
         broker.publish([message('t', {'p': 1000})] * 2)  # the first arrives, and the second keeps the interval open
-        broker.expect(20)
+        broker.expect(20, 40)  # on a busy machine, the interval can have ended
         waits = [broker.publish([message('t', {'p': 1, 'text': 'x' * 60000})])]
         watched, cpu = select.poll(), broker.cpu_us()
         for subscriber in broker.subscribers:

@@ -15,6 +15,7 @@ from lib.probe import SWEEP_S, Cost, Counting, Probed
 from lib.rig import PUBLISH, RECEIVE_MAXIMUM, Client, compact, message, publication, reading
 
 QUEUE, N_METERS = 20000, 2000
+LOST_AFTER_S = 30  # without progress, however busy the machine is
 CONTROL = '$CONTROL/subscription-filter/v1'
 
 
@@ -30,9 +31,9 @@ def report(broker: Probed, messages: Sequence[bytes]) -> None:
 
 
 def missing(broker: Probed, n_copies: int) -> int:
-    """Wait for copies, as long as some more arrive within five seconds."""
+    """Wait for the copies, and return how many are lost."""
     last = time.monotonic()
-    while n_copies > 0 and time.monotonic() < last + 5:
+    while n_copies > 0 and time.monotonic() < last + LOST_AFTER_S:
         broker.wait(0)
         if n_new := broker.delivered():
             n_copies, last = n_copies - n_new, time.monotonic()
@@ -128,11 +129,12 @@ def stalled_group(broker: Probed, n: int) -> Cost:
     with broker.measured():
         broker.add_subscribers([[topic]])
         broker.wait(0)
-        n_alarms, n_left = 0, 4 * n + 1
-        while broker.has_plugin and n_left > (n_left := n_waiting(broker)) > 0:
+        n_alarms, last = 0, time.monotonic()
+        while (n_left := broker.has_plugin and n_waiting(broker)) and time.monotonic() < last + LOST_AFTER_S:
             broker.wait(SWEEP_S)
-            n_alarms += broker.delivered()
-    return replace(broker.cost, lost=n_left * broker.has_plugin, remark=f'{n_alarms + broker.delivered()} alarms')
+            if n_new := broker.delivered():
+                n_alarms, last = n_alarms + n_new, time.monotonic()
+    return replace(broker.cost, lost=n_left, remark=f'{n_alarms + broker.delivered()} alarms')
 
 
 def removed_rule(broker: Probed, n: int) -> Cost:

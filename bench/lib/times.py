@@ -16,6 +16,11 @@ def is_in_time(name: str, ms: float, published_ms: float) -> bool:
     return True
 
 
+def ratio_of(time: float, base: float) -> float:
+    """A short round can seem to take no CPU time, if the kernel has not yet updated the broker's clock."""
+    return time / max(base, 1e-9)
+
+
 def record(row: str, time: float) -> None:
     """For a time in the manual's tables, which bench/figures compares with that of the last release."""
     if RECORD in os.environ:
