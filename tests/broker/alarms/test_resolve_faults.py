@@ -23,9 +23,10 @@ def test_repeat_keeps_its_id_through_a_restart(store, crashes):
 
 
 @pytest.mark.parametrize('store', STORES)
-def test_unacknowledged_end_keeps_its_prefix_and_its_get_through_a_crash(store):
+@pytest.mark.parametrize('others', [[], ['?.t>100/t/+']], ids=['alone', 'beside a condition'])
+def test_unacknowledged_end_keeps_its_prefix_and_its_get_through_a_crash(store, others):
     prefix = '?becomes&resolve&get:.t&.t>10/'
-    site = Site(prefix + 't/+', store=store)
+    site = Site(prefix + 't/+', *others, store=store)
     site.say(20, qos=1)
     assert site.hear() == ['firing A']
     site.say(5, qos=1)  # the pager does not acknowledge this end
