@@ -91,6 +91,7 @@ def test_a_saved_filter_on_a_property_named_where_keeps_its_meaning_and_its_time
     }
     properties = [('where:x', '1'), ('WHERE:x', '1')]
     with PluginBroker(store=store, plugin=builds.plugin_or_skip('e8b3c551')) as broker:
+        broker.add_client('first member, who does not return', subscriptions['group'], expiry_s=0)
         for name, subscription in subscriptions.items():
             broker.add_client(name, subscription).leave()
         broker.publisher.publish('t', b'{"t":1}', properties=properties, qos=1)
