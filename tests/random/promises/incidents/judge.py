@@ -45,7 +45,8 @@ def forgeries(record: Record) -> Iterator[tuple[Wrong, list[Arrival]]]:
         yield Wrong.UNCLOSED, [*record.arrivals, start._replace(time=own[-1].time)]
         yield Wrong.EARLY, sorted([*others, start, end._replace(time=start.time)], key=lambda each: each.time)
         # After an edit, one report can belong to two incidents. The other may then have room for a further ID.
-        if not any(each.may_split_at and start.number in each.reports for each in record.incidents):
+        splitting = [each for each in record.incidents if each.alarm == incident.alarm and each.may_split_at]
+        if not any(start.number in each.reports for each in splitting):
             yield Wrong.FALSE, [*record.arrivals, start._replace(alarm_id='another')]
         if not any(incident.ended <= crash <= end.time for crash in record.crashes):
             yield Wrong.MISSED, [*others, end]
