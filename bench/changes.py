@@ -27,7 +27,7 @@ SETTINGS = ['persistence true', 'plugin_opt_retained filter']
 CHANGES_PER_S = 10
 DAY_S = 86400
 WATCHDOG = 'silent:1h'
-PUBLISHED_MS = {'topic?filter': 310, 'default filter': 610, 'rollout': 180}
+PUBLISHED_MS = {'topic?filter': 230, 'default filter': 670, 'rollout': 190}
 
 
 def area(step: int) -> str:

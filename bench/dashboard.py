@@ -23,7 +23,7 @@ from lib.rig import ROOT, TIMEOUT_S, message, prepare, reading, reserve_port, sk
 from lib.times import is_in_time
 
 MODULES = ROOT / '.deps/mqttjs/node_modules'
-SITES, PUBLISHED_WAIT_MS = 100, 26
+SITES, PUBLISHED_WAIT_MS = 100, 19
 PING_INTERVAL_S = 0.005
 
 

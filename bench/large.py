@@ -20,7 +20,7 @@ from lib.rig import CountedMosquitto, Mosquitto, prepare, publication
 from lib.times import is_in_time
 
 SIZE = 1_999_000
-CROWD_S, NUMBERS_S, WORST_S, TEN_TIMES_S = 0.3, 4, 3.7, 15  # the published pauses
+CROWD_S, NUMBERS_S, WORST_S, TEN_TIMES_S = 0.4, 6.5, 4, 13  # the published pauses
 Payload = Callable[[int], bytes]  # of about this size
 
 

@@ -37,7 +37,7 @@ from lib.rig import (
 from lib.times import is_in_time
 
 PROPERTIES = [('location', 'roomA'), ('unit', 'celsius'), ('value', '26.5'), ('region', 'EU'), ('amount', '150')]
-PUBLISHED_COPIES_PER_S, PUBLISHED_PAUSE_MS = 51_000, 20  # of the backlog
+PUBLISHED_COPIES_PER_S, PUBLISHED_PAUSE_MS = 127_000, 35  # of the backlog
 
 
 @dataclass

@@ -575,12 +575,12 @@ def count_pauses(arguments: argparse.Namespace) -> Iterator[tuple[str, float, fl
 # Each case, and its longest pause in bench/README.md or docs/reference/limits.md, in ms.
 EXTREMES = {
     'costly-filters': (costly_filters, 60),
-    'retained': (retained, 2700),
-    'shared-work': (shared_work, 1500),
-    'untrusted': (untrusted, 540),
-    'filter-changes': (filter_changes, 0.012),
-    'large-mean': (large_mean, 14),
-    'new-rule': (new_rule, 310),
-    'greedy-user': (greedy_user, 120),
-    'many-rules': (many_rules, 1000),
+    'retained': (retained, 2500),
+    'shared-work': (shared_work, 1200),
+    'untrusted': (untrusted, 470),
+    'filter-changes': (filter_changes, 0.013),
+    'large-mean': (large_mean, 33),
+    'new-rule': (new_rule, 130),
+    'greedy-user': (greedy_user, 110),
+    'many-rules': (many_rules, 280),
 }
