@@ -412,8 +412,11 @@ def test_a_returning_alertmanager_gets_the_open_alerts_before_an_end():
 
 
 def test_the_manual_clears_a_stuck_alert():
-    broker, _, alertmanager = start()
-    broker.warm_up(1)
+    """Nothing may repeat the alarm, because a repeat rightly opens the alert again. So there is no wait, and no broker."""
+    broker, _, alertmanager = start('--interval', '3600', edit=(':5m', ''))
+    broker.publish(WARM, topic='freezer/1', qos=0)
+    broker.log.await_line('Received PUBACK from alertmanager-')
+    broker.stop()
     (alert,) = alertmanager.await_open('freezer/1')
     alertmanager.pages.await_line('firing freezer/1')
     command = manual.example('alertmanager-clear').replace('http://127.0.0.1:9093', alertmanager.url)
