@@ -392,7 +392,7 @@ def test_the_hub_reports_a_broken_command_link_except_after_its_own_crash(certs)
     pass_time_until(sites.places, lambda: sites.link_states() == [b'1', b'0'])
 
     sites.arrivals()
-    assert sites.link_states() == [b'1', b'1']
+    pass_time_until(sites.places, lambda: sites.link_states() == [b'1', b'1'])
     commands.fall_silent()
     hub.restart()
     assert sites.link_states()[1] == b'0'

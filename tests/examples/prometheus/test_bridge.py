@@ -185,7 +185,7 @@ def test_a_restarted_alertmanager_gets_the_open_incidents_back():
     bridge.process.send_signal(signal.SIGCONT)
     after = alertmanager.await_open('freezer/1', 'freezer/2')
     assert [alert['labels'] for alert in after] == [alert['labels'] for alert in before]
-    assert len(broker.log.having('Sending SUBACK')) > n_subscriptions
+    broker.log.await_line('Sending SUBACK', times=n_subscriptions + 1)
 
 
 def test_what_happens_while_alertmanager_is_down_arrives_later():
