@@ -163,10 +163,11 @@ RECIPES = {
         ([{'t': -999}, {'t': None}, {'battery': 9}, {'t': 54}, {'t': 60}], []),
         ([{'t': 53}], ['recovered']),
     ],
-    'becomes&resolve&where:sql:.defrost IS NULL&.t>-10': [
+    'becomes&resolve&where:sql:.defrost IS NOT TRUE&.t>-10': [
         ([{'t': 5, 'defrost': True}], []),
         ([{'t': 5}], ['firing']),
         ([{'t': -18}], ['recovered']),
+        ([{'t': 5, 'defrost': False}], ['firing']),
     ],
     'becomes&resolve&where:sql:AGE(.ts) < 300&.t>55': [
         ([Old(ts=3600, t=60), {'ts': 0, 't': 60}], []),
@@ -184,7 +185,8 @@ RECIPES = {
         ([{'state': 'sleep'}, {'state': 'run', 'power': None}], []),
         ([{'state': 'run', 'power': 500, 'firmware': 2}], ['recovered']),
     ],
-    'silent:15m&resolve&while&where:.state!=offline&.state!=sleep': [
+    "silent:15m&resolve&while&where:sql:.state IS DISTINCT FROM 'offline'&.state!=sleep": [
+        ([{'state': 'run'}, 10, {'power': 1}, 10], []),
         ([{'state': 'run'}, {'state': 'sleep'}, OFFLINE, 600], []),
         ([{'state': 'run'}, OFFLINE, 15], ['firing']),
         ([{'state': 'run'}], ['recovered']),
