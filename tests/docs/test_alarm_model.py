@@ -185,8 +185,9 @@ RECIPES = {
         ([{'state': 'sleep'}, {'state': 'run', 'power': None}], []),
         ([{'state': 'run', 'power': 500, 'firmware': 2}], ['recovered']),
     ],
-    "silent:15m&resolve&while&where:sql:.state IS DISTINCT FROM 'offline'&.state!=sleep": [
-        ([{'state': 'run'}, 10, {'power': 1}, 10], []),
+    'silent:15m&resolve&while&where:.state!=offline&.state!=sleep': [
+        ([{'state': 'run'}, 10, {'rssi': -60}, 5], ['firing']),
+        ([{'state': 'run'}], ['recovered']),
         ([{'state': 'run'}, {'state': 'sleep'}, OFFLINE, 600], []),
         ([{'state': 'run'}, OFFLINE, 15], ['firing']),
         ([{'state': 'run'}], ['recovered']),
