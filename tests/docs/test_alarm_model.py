@@ -108,6 +108,29 @@ def test_special_messages():
     assert found == SPECIAL
 
 
+@pytest.mark.parametrize('options', ['', 'partial&', 'where:.on=true&'])
+@pytest.mark.parametrize(
+    'condition, spelt_out, fault',
+    [
+        ('.c IS NOT DISTINCT FROM 7', '.c IS NOT NULL AND .c = 7', 7),
+        ('7 IS NOT DISTINCT FROM .c', '.c IS NOT NULL AND .c = 7', 7),
+        ('NOT (.c IS DISTINCT FROM 7)', '.c IS NOT NULL AND .c = 7', 7),
+        ('.c IS NOT DISTINCT FROM TRUE', '.c IS NOT NULL AND .c = TRUE', True),
+        (".c IS NOT DISTINCT FROM 'jam'", ".c IS NOT NULL AND .c = 'jam'", 'jam'),
+        ('.c IS NOT DISTINCT FROM .limit', '.c IS NOT NULL AND .c = .limit', 7),
+    ],
+)
+def test_not_distinct_weighs_a_report_as_its_long_form_does(options, condition, spelt_out, fault):
+    def report(**fields):
+        return json.dumps({'on': True, 'limit': 7} | fields)
+
+    site = Site()
+    values = [0, False, 'ok', None, [7], {'v': 7}, [], 'unavailable', 'unknown', 'nan', 'inf', 'offline']
+    for text in [report(c=value) for value in values] + [report(), report(battery=9)]:
+        found, wanted = (effects_of(site, f'{options}sql:{sql}', report(c=fault), text) for sql in (condition, spelt_out))
+        assert found == wanted, text
+
+
 @pytest.mark.parametrize(
     'words, effects',
     [
