@@ -127,7 +127,9 @@ def test_not_distinct_weighs_a_report_as_its_long_form_does(options, condition, 
     site = Site()
     values = [0, False, 'ok', None, [7], {'v': 7}, [], 'unavailable', 'unknown', 'nan', 'inf', 'offline']
     for text in [report(c=value) for value in values] + [report(), report(battery=9)]:
-        found, wanted = (effects_of(site, f'{options}sql:{sql}', report(c=fault), text) for sql in (condition, spelt_out))
+        found, wanted = (
+            effects_of(site, f'{options}sql:{sql}', report(c=fault), text) for sql in (condition, spelt_out)
+        )
         assert found == wanted, text
 
 
