@@ -18,7 +18,7 @@ struct incident_event {
 
 /* Set the first five members, and zero the rest. */
 struct incidents {
-    const struct throttle *throttle;
+    struct throttle *throttle;
     const struct sf_delivery *delivery;
     /* The host's limits also apply to the active alarms. Beyond them, a start is untracked. */
     const struct throttle_host *host;

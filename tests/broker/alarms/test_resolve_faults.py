@@ -140,6 +140,36 @@ def test_rolled_back_recovery_resolves_nothing():
     assert set(site.hear()) == {'firing A'}
 
 
+@pytest.mark.parametrize('crashes', [True, False])
+@pytest.mark.parametrize('t', [0, 25])
+def test_outdated_retained_message_hides_no_new_fault(crashes, t):
+    """It is outdated because the crash has brought it back, or because the newer report was not retained."""
+    text = 't/1?becomes&resolve&sql:.t > 20 OR .u > 20'
+    site = Site(text)
+    site.say({'t': 0, 'u': 25}, retain=True)
+    assert site.hear() == ['firing A']
+    site.save()
+    site.say({'t': 25, 'u': 0}, retain=crashes)
+    assert site.hear() == ['firing B', 'replaced A']
+    site.come_back(text, crashes=crashes)
+    assert set(site.hear()) <= {'firing B', 'replaced A'}
+    site.say({'t': t, 'u': 25})
+    assert site.hear() == ['firing C', 'replaced B']
+
+
+def test_second_replay_brings_no_refuted_fault_back():
+    text = 't/1?becomes&resolve&sql:.t > 20 OR .u > 20'
+    site = Site(text)
+    site.say({'t': 25, 'u': 25}, retain=True)
+    site.say({'t': 25, 'u': 0})
+    site.come_back(text)
+    site.say({'u': 0})
+    site.pager.subscribe(text, 1)
+    assert set(site.hear()) == {'firing A'}
+    site.say({'t': 0})
+    assert site.hear() == ['recovered A']
+
+
 @pytest.mark.parametrize('end, word', [(5, 'recovered A'), ('', 'retired A')])
 def test_rolled_back_fault_reopens_nothing_even_after_another_restart(end, word):
     site = Site(HOT)
