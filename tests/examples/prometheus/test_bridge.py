@@ -412,7 +412,7 @@ def test_a_returning_alertmanager_gets_the_open_alerts_before_an_end():
 
 
 def test_the_manual_clears_a_stuck_alert():
-    """Nothing may repeat the alarm, because a repeat rightly opens the alert again. So there is no wait, and no broker."""
+    """A repeat of the alarm would open the alert again. So the filter has no wait, and the test stops the broker."""
     broker, _, alertmanager = start('--interval', '3600', edit=(':5m', ''))
     broker.publish(WARM, topic='freezer/1', qos=0)
     broker.log.await_line('Received PUBACK from alertmanager-')
