@@ -10,7 +10,7 @@ from itertools import takewhile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PATTERNS = ('README.md', 'docs/**/*.md', 'docs/man/*.scd', 'addon/*.md', 'examples/*/README.md')
+PATTERNS = ('README.md', 'docs/**/*.md', 'docs/man/*.scd', 'addon/*.md', 'examples/*/README.md', 'CHANGELOG-1.x.md')
 PAGES = [page for pattern in PATTERNS for page in sorted(ROOT.glob(pattern))]
 MARKER = re.compile(r';? *<!-- test: (.+) -->$')
 

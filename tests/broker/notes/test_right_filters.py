@@ -30,7 +30,7 @@ FILES = {
     *manual.ROOT.glob('examples/*/*.conf'),
     *manual.ROOT.glob('examples/*/*.ini'),
     *manual.ROOT.glob('examples/*/try'),
-} - set(manual.ROOT.glob('docs/how-to/upgrade-*.md'))
+} - {manual.ROOT / 'CHANGELOG-1.x.md'}
 LIKE_A_FILTER = re.compile(
     r'(sql|tag|every|cooldown|silent|get|spike|per):|changed\b|becomes\b|[.$\[]\S*[=<>]|\w+[=<>]\S*&'
 )
