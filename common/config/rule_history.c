@@ -2,7 +2,7 @@
 #include "common/config/rule_history.h"
 
 #include "filter/base/buffer.h"
-#include "filter/host_explain.h"
+#include "filter/host.h"
 
 #define NO_HISTORY ".history IS NULL"
 

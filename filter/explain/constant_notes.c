@@ -5,30 +5,6 @@
 
 #define IS_CONSTANT "'%s' is a string, so its condition is always true or always false"
 
-static bool begins_like_field(struct sf_text text) {
-    return text.bytes > 0 && strchr(".[$", text.data[0]) != NULL;
-}
-
-/* The string that a condition has in place of a name. NULL: there is none. Like 1 = 1, 'a' = 'a' is no mistake. */
-static const struct sf_node *quoted_name_of(const struct sf_node *condition) {
-    const struct sf_node *left = condition->first;
-    if (left == NULL || left->type != SF_NODE_STRING) {
-        return NULL;
-    }
-    const struct sf_node *right = left->next;
-    if (right == NULL) {
-        return left;
-    }
-    if (right->type != SF_NODE_STRING || sf_text_equal(left->text, right->text)) {
-        return NULL;
-    }
-    return begins_like_field(right->text) && !begins_like_field(left->text) ? right : left;
-}
-
-static bool has_quoted_name(const struct sf_node *node) {
-    return quoted_name_of(node) != NULL;
-}
-
 static void note_quoted_name(struct sf_arena *arena, struct sf_text name, bool is_rule,
                              const struct sf_notes *notes) {
     struct sf_field field;
@@ -36,8 +12,9 @@ static void note_quoted_name(struct sf_arena *arena, struct sf_text name, bool i
         name.bytes > 0 && (sf_is_letter(name.data[0]) || !sf_is_ascii(name.data[0]));
     if (is_word) {
         field = sf_field_of_property(name);
-    } else if (!begins_like_field(name) || !(sf_field_find_attribute(name, is_rule, &field) ||
-                                             sf_notes_parse_key(arena, name, &field))) {
+    } else if (!sf_text_begins_like_field(name) ||
+               !(sf_field_find_attribute(name, is_rule, &field) ||
+                 sf_notes_parse_key(arena, name, &field))) {
         SF_NOTE(notes, SF_FORMAT(IS_CONSTANT, sf_show(name).text), "a name has no single quotes");
         return;
     }
@@ -51,9 +28,9 @@ static void note_quoted_name(struct sf_arena *arena, struct sf_text name, bool i
 
 bool sf_notes_on_constants(struct sf_arena *arena, const struct sf_node *root, bool is_rule,
                            const struct sf_notes *notes) {
-    const struct sf_node *condition = sf_node_find(root, has_quoted_name);
-    if (condition != NULL) {
-        note_quoted_name(arena, quoted_name_of(condition)->text, is_rule, notes);
+    const struct sf_node *name = sf_node_find_quoted_name(root);
+    if (name != NULL) {
+        note_quoted_name(arena, name->text, is_rule, notes);
     }
-    return condition != NULL;
+    return name != NULL;
 }

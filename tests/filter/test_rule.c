@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "filter/host_explain.h"
+#include "filter/host.h"
 #include "tests/support/engine.h"
 #include "tests/support/runner.h"
 

@@ -11,7 +11,7 @@
 #include "filter/eval/eval.h"
 #include "filter/eval/filter.h"
 #include "filter/eval/message.h"
-#include "filter/host_explain.h"
+#include "filter/host.h"
 #include "filter/model/operator.h"
 #include "filter/parse/canonical.h"
 

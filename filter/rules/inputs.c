@@ -3,9 +3,10 @@
  * What a rule reads. Its host decides by this which values the rule must hold for, and whether it is certainly wrong. */
 #include "filter/compile/compile.h"
 #include "filter/eval/filter.h"
-#include "filter/explain/notes.h"
 
 #include <stdlib.h>
+
+enum { FIRST_BYTES = 4096 };
 
 /* An empty list with room for all slots of the rule. NULL: out of memory. */
 static uint32_t *new_slots(const struct sf_filter *rule) {
@@ -109,7 +110,7 @@ static bool compile_without_paths(struct sf_arena *arena, const struct sf_filter
 
 enum sf_status sf_rule_find_inputs(const struct sf_filter *rule,
                                    struct sf_rule_inputs *inputs_out) {
-    SF_ARENA_ON_STACK(arena, SF_NOTE_ARENA_BYTES);
+    SF_ARENA_ON_STACK(arena, FIRST_BYTES);
     struct sf_node *root = sf_filter_parse(rule, &arena);
     *inputs_out = (struct sf_rule_inputs){.shared_parts = SF_PART_MEMBERS | SF_PART_ELEMENTS,
                                           .single_slots = new_slots(rule),
@@ -118,8 +119,7 @@ enum sf_status sf_rule_find_inputs(const struct sf_filter *rule,
         root != NULL && inputs_out->single_slots != NULL && inputs_out->property_slots != NULL;
     if (is_done) {
         add_inputs(&rule->schema->fields, root, false, inputs_out);
-        inputs_out->has_quoted_name =
-            sf_notes_on_constants(&arena, root, true, &(struct sf_notes){sf_note_keep, NULL});
+        inputs_out->has_quoted_name = sf_node_find_quoted_name(root) != NULL;
         is_done = !inputs_out->has_path ||
                   compile_without_paths(&arena, rule, root, &inputs_out->without_paths);
     }
