@@ -53,6 +53,10 @@ static size_t find_uses(const struct sf_fields *fields, const struct sf_instruct
 
 /* ---- what the message has there -------------------------------------------------------------------------------- */
 
+static bool is_filled_array(const struct sf_value *value) {
+    return sf_value_is_filled(value) && sf_value_begins_like_array(value);
+}
+
 /* Whether the present value is hidden. For a path with [*], that is the value of the present element. */
 static bool is_hidden(struct sf_message *message, struct use use) {
     const struct sf_fields *fields = &message->schema->fields;
@@ -68,8 +72,7 @@ static bool is_hidden(struct sf_message *message, struct use use) {
         return false;
     }
     if ((value->state & SF_VALUE_ABSENT) == 0) {
-        return !use.accepts_array &&
-               sf_json_is_filled_array(&message->json, message->texts[use.slot]);
+        return !use.accepts_array && is_filled_array(value);
     }
     return sf_fields_source(fields, use.slot) == SF_SOURCE_ELEMENTS
                ? sf_element_is_hidden(value)
@@ -92,8 +95,7 @@ static bool has_hidden(struct sf_message *message, struct use use) {
     }
     const struct sf_elements *list = sf_elements_read(message, use.slot);
     for (uint32_t i = 0; i < list->n && !use.accepts_array; i++) {
-        if (sf_value_begins_like_array(&list->values[i]) &&
-            sf_json_is_filled_array(&message->json, list->texts[i])) {
+        if (is_filled_array(&list->values[i])) {
             return true;
         }
     }

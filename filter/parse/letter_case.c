@@ -4,7 +4,7 @@
 #include "filter/base/letters.h"
 #include "filter/model/function.h"
 
-/* SF_VALUE_LOWER or SF_VALUE_UPPER. 0: the operand is neither function. */
+/* SF_LETTERS_LOWER or SF_LETTERS_UPPER. 0: the operand is neither function. */
 static unsigned letters_of(const struct sf_node *operand) {
     return operand->type == SF_NODE_FIELD && operand->field.source == SF_SOURCE_FUNCTION
                ? sf_function_find(operand->field.name)->letters
@@ -38,7 +38,7 @@ static char *replace_by_copy(struct sf_parse *parse, struct sf_text *text) {
 static void convert(struct sf_parse *parse, struct sf_text *text, unsigned letters) {
     char *copy = replace_by_copy(parse, text);
     if (copy != NULL) {
-        sf_letters_convert_others(copy, text->bytes, letters == SF_VALUE_LOWER);
+        sf_letters_convert_others(copy, text->bytes, letters == SF_LETTERS_LOWER);
     }
 }
 
