@@ -131,6 +131,24 @@ static unsigned find_in_values(struct sf_message *message, uint32_t slot) {
     return found;
 }
 
+/* For SPLIT_PART the part counts, not the whole field: x,unavailable has no second reading. */
+static unsigned find_in_one(const struct sf_comparison *comparison, struct sf_message *message,
+                            uint32_t slot) {
+    const unsigned found = find_in_field(message, slot);
+    if (comparison->part_slot == 0 || (found & FOUND_VALUE) == 0 ||
+        slot != sf_fields_argument(&message->schema->fields, comparison->part_slot)) {
+        return found;
+    }
+    (void)sf_message_value(message, comparison->part_slot, 0);
+    if (sf_message_lacks_memory(message)) {
+        return FOUND_NOTHING;
+    }
+    const struct sf_call_text at = sf_message_call_text(message, comparison->part_slot);
+    return at.stage != NULL && at.stage->function->part_of != NULL
+               ? FOUND_NOTHING
+               : classify(sf_text_trim(at.text), sf_text_is_number(at.text));
+}
+
 unsigned sf_comparison_find(const struct sf_comparison *comparison, struct sf_message *message,
                             uint32_t slot) {
     if (comparison->has_all_values) {
@@ -138,7 +156,7 @@ unsigned sf_comparison_find(const struct sf_comparison *comparison, struct sf_me
     }
     return sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS
                ? find_in_elements(message, slot)
-               : find_in_field(message, slot);
+               : find_in_one(comparison, message, slot);
 }
 
 /* What the fields of a comparison contain (enum found). Of a list with some of `outweighs`, only those count. */
@@ -152,7 +170,7 @@ static unsigned find_in_fields(const struct sf_comparison *comparison, struct sf
             const unsigned in_list = sf_comparison_find(comparison, message, slot);
             found |= (in_list & outweighs) != 0 ? in_list & outweighs : in_list;
         } else {
-            found |= find_in_field(message, slot);
+            found |= find_in_one(comparison, message, slot);
         }
     }
     return found;

@@ -32,7 +32,9 @@ static size_t find_use(const struct sf_fields *fields, const struct sf_instructi
     struct sf_field field = sf_fields_at(fields, slot);
     *use_out = (struct use){slot, accepts_array(ip)};
     if (field.source == SF_SOURCE_FUNCTION) {
-        use_out->accepts_array |= strcmp(sf_function_find(field.name)->word, "LENGTH") == 0;
+        /* A part of an array's text says nothing about the other elements, not even to CONTAINS. */
+        use_out->accepts_array = field.call->stages->function->counts_characters ||
+                                 (use_out->accepts_array && !field.call->takes_part);
         use_out->slot = sf_fields_argument(fields, slot);
         field = sf_fields_at(fields, use_out->slot);
     }

@@ -6,9 +6,7 @@
 
 /* SF_LETTERS_LOWER or SF_LETTERS_UPPER. 0: the operand is neither function. */
 static unsigned letters_of(const struct sf_node *operand) {
-    return operand->type == SF_NODE_FIELD && operand->field.source == SF_SOURCE_FUNCTION
-               ? sf_function_find(operand->field.name)->letters
-               : 0;
+    return operand->field.call != NULL ? operand->field.call->letters : 0;
 }
 
 /* Whether a comparison has several fields, or a name of the client. */

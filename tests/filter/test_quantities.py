@@ -83,5 +83,5 @@ def test_only_number_comma_reads_three_decimals(value, number):
 
 def test_it_is_a_function_like_the_others():
     assert verdict('number(.t) * 2 = 10 AND number IS NULL AND NUMBER(.missing) IS NULL', '5 V') == TRUE
-    for call in 'NUMBER(.t[*])', 'FLOOR(NUMBER(.t))', 'NUMBER(LOWER(.t))', "NUMBER('5')":
+    for call in 'NUMBER(.t[*])', 'NUMBER(FLOOR(.t))', "NUMBER('5')":
         assert verdict(f'{call} > 1', 5) == REFUSED

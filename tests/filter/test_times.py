@@ -172,8 +172,8 @@ def test_the_hour_of_a_time_with_a_fraction():
     assert verdict('FLOOR(EPOCH(.t)) = -1', '1969-12-31T23:59:59.5Z') == TRUE
 
 
-def test_floor_takes_no_other_expression():
-    for call in 'FLOOR(LENGTH(.t))', 'FLOOR(FLOOR(.t))', 'AGE(EPOCH(.t))', 'FLOOR(AGE(.t) / 60)', 'FLOOR(AGE(AGE(.t)))':
+def test_a_time_is_not_read_from_a_number_function():
+    for call in 'AGE(EPOCH(.t))', 'FLOOR(AGE(AGE(.t)))':
         assert verdict(f'{call} = 1', 1) == REFUSED, call
     assert verdict('FLOOR(age) IS NULL AND FLOOR("AGE(.t)") IS NULL', 1) == TRUE
 

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Calculates the calls of functions (model/call.h) for a message, when somebody first needs them. */
+#include "filter/eval/message.h"
+
+#include <time.h>
+
+#include "filter/base/letters.h"
+#include "filter/base/timestamp.h"
+#include "filter/eval/filter.h"
+#include "filter/model/ast.h"
+
+/* ---- letter case ------------------------------------------------------------------------------------------------- */
+
+/* Copy `text` to `out`, as the LOWER or UPPER in `slot` converts it. */
+static void fold(const struct sf_message *message, uint32_t slot, enum sf_letters letters,
+                 struct sf_text text, char *out) {
+    const bool is_lower = letters == SF_LETTERS_LOWER;
+    if (sf_letters_convert_ascii(out, text, is_lower)) {
+        const struct sf_field field = sf_fields_at(&message->schema->fields, slot);
+        if (!sf_field_converts_only_ascii(&field)) {
+            sf_letters_convert_others(out, text.bytes, is_lower);
+        }
+    }
+}
+
+bool sf_message_reserve_folded(struct sf_message *message, size_t bytes) {
+    if (bytes <= message->folded_part_bytes) {
+        return true;
+    }
+    const size_t doubled = 2 * message->folded_part_bytes;
+    const size_t part_bytes = bytes > doubled ? bytes : doubled;
+    char *folded = sf_blocks_add(&message->folded_blocks, part_bytes, 4);
+    if (folded != NULL) {
+        message->folded = folded;
+        message->folded_part_bytes = part_bytes;
+    }
+    return folded != NULL;
+}
+
+/* One of the two parts that take turns. */
+static char *next_folded_part(struct sf_message *message) {
+    return message->folded + (2 + message->n_folded++ % 2) * message->folded_part_bytes;
+}
+
+struct sf_text sf_message_fold(struct sf_message *message, uint32_t at) {
+    struct sf_value *value = &message->values[at];
+    const size_t part_bytes = message->folded_part_bytes;
+    bool is_kept = value->bytes <= 2 * part_bytes - message->kept_folded_bytes;
+    char *out = is_kept ? message->folded + message->kept_folded_bytes : next_folded_part(message);
+    fold(message, at, value->letters, (struct sf_text){message->texts[at], value->bytes}, out);
+    if (is_kept) { /* from now on it is an ordinary string */
+        message->kept_folded_bytes += value->bytes;
+        message->texts[at] = out;
+        value->state &= (uint8_t)~SF_VALUE_FOLDED;
+    }
+    return (struct sf_text){out, value->bytes};
+}
+
+/* Store the text of another value, to be read in lower or upper case. `kind`: SF_VALUE_CONTAINER, or 0. */
+static void set_folded(struct sf_message *message, uint32_t slot, struct sf_text text,
+                       enum sf_letters letters, unsigned kind) {
+    char first[sizeof(uint64_t) + 3]; /* the word can end with the first byte of a letter */
+    size_t n = text.bytes < sizeof first ? text.bytes : sizeof first;
+    fold(message, slot, letters, (struct sf_text){text.data, n}, first);
+    sf_value_set_text(&message->values[slot], text, SF_VALUE_TEXT | SF_VALUE_FOLDED | kind);
+    message->values[slot].letters = (uint8_t)letters;
+    message->values[slot].word = sf_text_word(first, n);
+    message->texts[slot] = text.data;
+}
+
+/* ---- the stages -------------------------------------------------------------------------------------------------- */
+
+static int64_t now_us(struct sf_message *message) {
+    if (message->now_source == SF_NOW_UNSET) {
+        struct timespec now = {0};
+        clock_gettime(CLOCK_REALTIME, &now);
+        message->now_us = now.tv_sec * SF_US_PER_S + now.tv_nsec / 1000;
+        message->now_source = SF_NOW_FROM_CLOCK;
+    }
+    return message->now_us;
+}
+
+/* The text as its stage must see it. */
+static inline struct sf_text in_its_case(struct sf_message *message, uint32_t slot,
+                                         struct sf_call_text at) {
+    if (at.letters == 0 || at.text.bytes == 0) {
+        return at.text;
+    }
+    char *out = next_folded_part(message);
+    fold(message, slot, at.letters, at.text, out);
+    return (struct sf_text){out, at.text.bytes};
+}
+
+static inline struct sf_call_text run_text_stages(struct sf_message *message, uint32_t slot,
+                                                  const struct sf_call *call) {
+    struct sf_call_text at = {call->stages, sf_message_text(message, call->argument)};
+    for (; at.stage < call->stages + call->n_stages; at.stage++) {
+        const struct sf_function *function = at.stage->function;
+        if (function->letters != 0) {
+            at.letters = function->letters;
+            continue;
+        }
+        if (function->part_of == NULL) {
+            return at;
+        }
+        at.text.data = at.text.data == NULL ? "" : at.text.data; /* an empty part is not missing */
+        /* Another letter case has the same offsets. */
+        const struct sf_text seen = in_its_case(message, slot, at);
+        const struct sf_text part = function->part_of(seen, at.stage->string, at.stage->integer);
+        if (part.data == NULL) {
+            return at;
+        }
+        at.text = (struct sf_text){at.text.data + (part.data - seen.data), part.bytes};
+    }
+    at.stage = NULL;
+    return at;
+}
+
+struct sf_call_text sf_message_call_text(struct sf_message *message, uint32_t slot) {
+    return run_text_stages(message, slot, sf_fields_call(&message->schema->fields, slot));
+}
+
+/* Remember to empty the slot of a function: after the message, or after the present element. */
+static void touch_function(struct sf_message *message, uint32_t slot, uint32_t argument) {
+    if (sf_fields_source(&message->schema->fields, argument) == SF_SOURCE_ELEMENTS) {
+        message->element_calls[message->n_element_calls++] = slot;
+        message->n_slow_steps += SF_SLOW_STEPS - 1;
+    } else {
+        message->touched[message->n_touched++] = slot;
+    }
+}
+
+/* Not inline: reading a payload, which is much more frequent, would save and restore more registers. */
+__attribute__((noinline)) void sf_message_calculate(struct sf_message *message, uint32_t slot) {
+    const struct sf_call *call = sf_fields_call(&message->schema->fields, slot);
+    const struct sf_function *reader = call->reader;
+    const struct sf_value *value = sf_message_value(message, call->argument, 0);
+    if ((value->state & SF_VALUE_ABSENT) != 0) {
+        return; /* store no result: the argument may still be set */
+    }
+    if (reader == sf_bare_value.reader) {
+        sf_message_read_bare_value(message, slot, call->argument);
+        return;
+    }
+    touch_function(message, slot, call->argument);
+    message->values[slot].bytes = SF_NO_RESULT;
+    if (call->letters != 0 && !sf_message_reserve_folded(message, value->bytes)) {
+        sf_message_report_no_memory(message);
+        return;
+    }
+    const struct sf_call_text at = run_text_stages(message, slot, call);
+    if (at.stage == NULL && at.letters != 0) {
+        /* A part of a container's text is only a text. */
+        set_folded(message, slot, at.text, at.letters,
+                   call->takes_part ? 0 : value->state & SF_VALUE_CONTAINER);
+        return;
+    }
+    if (at.stage == NULL) {
+        sf_value_set_text(&message->values[slot], at.text, SF_VALUE_TEXT);
+        message->texts[slot] = at.text.data;
+        return;
+    }
+    if (at.stage->function->part_of != NULL) {
+        return; /* the part is missing */
+    }
+    const struct sf_number number =
+        sf_call_number(call, at.stage, in_its_case(message, slot, at),
+                       reader->reads_clock ? now_us(message) : 0, message->is_fresh);
+    if (number.kind != SF_NUMBER_NONE) {
+        sf_value_set_number(&message->values[slot], number);
+        message->values[slot].bytes = SF_ABSENT;
+    } else if (reader->may_be_meant != NULL && reader->may_be_meant(at.text)) {
+        message->unread |= SF_UNREAD_ARGUMENT;
+    }
+}
+
+/* ---- calls without a result -------------------------------------------------------------------------------------- */
+
+static bool is_watched_no_number(const struct sf_filter *filter, const struct sf_message *message,
+                                 uint32_t i) {
+    return (message->values[sf_filter_watched(filter)[i]].state & SF_VALUE_NOT_NUMBER) != 0;
+}
+
+/* Not inline, so that the usual message, which has all numbers, saves no registers. */
+__attribute__((noinline)) static bool prepare_watched(const struct sf_filter *filter,
+                                                      struct sf_message *message) {
+    for (uint32_t i = 0; i < filter->n_watched; i++) {
+        if (is_watched_no_number(filter, message, i)) {
+            (void)sf_message_prepare(message, sf_filter_watched(filter)[i], 0);
+        }
+    }
+    return (message->unread & SF_UNREAD_ARGUMENT) != 0;
+}
+
+bool sf_filter_may_have_unread_argument(const struct sf_filter *filter,
+                                        struct sf_message *message) {
+    for (uint32_t i = 0; i < filter->n_watched && sf_message_is_bound(message); i++) {
+        if (is_watched_no_number(filter, message, i)) {
+            return prepare_watched(filter, message);
+        }
+    }
+    return (message->unread & SF_UNREAD_ARGUMENT) != 0;
+}
+
+const char *sf_message_function_fault(struct sf_message *message, const struct sf_field *field) {
+    if (field->source != SF_SOURCE_FUNCTION || !sf_message_is_bound(message)) {
+        return NULL;
+    }
+    const uint32_t slot = sf_fields_find(&message->schema->fields, field);
+    if (slot == SF_NO_SLOT || sf_message_value(message, slot, 0)->bytes != SF_NO_RESULT ||
+        sf_message_lacks_memory(message)) {
+        return NULL;
+    }
+    const struct sf_call_text at = sf_message_call_text(message, slot);
+    return at.stage->function->why_none(at.text);
+}
+
+struct sf_text sf_message_faulty_part(struct sf_message *message, const struct sf_field *field) {
+    const uint32_t slot = sf_fields_find(&message->schema->fields, field);
+    const struct sf_call_text at = sf_message_call_text(message, slot);
+    const uint32_t argument = sf_fields_argument(&message->schema->fields, slot);
+    return at.text.bytes < message->values[argument].bytes ? at.text : (struct sf_text){0};
+}
