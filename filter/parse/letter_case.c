@@ -4,9 +4,10 @@
 #include "filter/base/letters.h"
 #include "filter/model/function.h"
 
-/* SF_LETTERS_LOWER or SF_LETTERS_UPPER. 0: the operand is neither function. */
+/* SF_LETTERS_LOWER or SF_LETTERS_UPPER. 0: the operand is not a text from either function. */
 static unsigned letters_of(const struct sf_node *operand) {
-    return operand->field.call != NULL ? operand->field.call->letters : 0;
+    const struct sf_call *call = operand->field.call;
+    return call != NULL && sf_node_kind(operand) == SF_KIND_NAME ? call->letters : 0;
 }
 
 /* Whether a comparison has several fields, or a name of the client. */

@@ -37,6 +37,7 @@ struct ref_parser {
     struct ref_token token; /* the next one */
     size_t n_operators;
     size_t nesting;
+    size_t n_open_functions;
     bool is_in_any;
     jmp_buf stop;
 };
