@@ -23,6 +23,17 @@ function settle() {
     client.unsubscribe('nothing', () => console.log('settled'));
 }
 '''
+# What a browser's tab offers. Its storage begins with the items in %s.
+TAB = '''
+const stored = new Map(%s);
+const sessionStorage = {
+    getItem: (key) => stored.get(key) ?? null,
+    setItem: (key, value) => stored.set(key, value),
+    removeItem: (key) => stored.delete(key),
+};
+const listeners = {};
+const addEventListener = (name, listener) => (listeners[name] = listener);
+'''
 FORBIDDEN = '\0\t\r\n\x1b\x7f\x85\ufdd0\uffff\U0001fffe'
 ODD_TEXTS = ["o'hare", 'a/+/b #1', '50%25 %2f ü?&', "x' or 'a'='a", '/' * 300, *(f'a{c}b' for c in FORBIDDEN)]
 
@@ -36,10 +47,17 @@ class Desk:
         port = new_port()
         self.broker = Broker(f'{SETTINGS}listener {port} 127.0.0.1\nprotocol websockets\n', 'user', '')
         self.broker.start()
-        views = manual.example('client-js-views').replace('localhost:9001', f'127.0.0.1:{port}')
-        self.page = Script(SQL_STRING + views + PAGE + manual.example('client-js-views-use'))
+        self.views = manual.example('client-js-views').replace('localhost:9001', f'127.0.0.1:{port}')
+        self.open_page()
+
+    def open_page(self, storage='[]'):
+        self.page = Script(TAB % storage + SQL_STRING + self.views + PAGE + manual.example('client-js-views-use'))
         self.n_read = 0
         self.do()
+
+    def ask(self, expression):
+        [answer] = self.do(f"console.log('shown', JSON.stringify({expression}))")
+        return answer
 
     def do(self, *statements):
         """Returns what the views have shown meanwhile."""
@@ -50,8 +68,8 @@ class Desk:
         self.n_read = len(self.page.log.lines)
         return shown
 
-    def publish(self, number, **fields):
-        self.broker.publish(json.dumps({'id': number, **fields}), topic='tickets')
+    def publish(self, number, retain=False, **fields):
+        self.broker.publish(json.dumps({'id': number, **fields}), topic='tickets', retain=retain)
 
     def cut(self, *statements):
         """The page stays offline until `client.reconnect()`."""
@@ -98,6 +116,50 @@ def test_a_broken_connection_loses_nothing_and_views_can_change_meanwhile():
     desk.publish(3, priority=1, subject='new')
     assert desk.do() == ['found 3']
     assert desk.do("console.log('shown views', views.size)") == ['views 2']
+
+
+def test_the_views_share_one_queue():
+    desk = Desk()
+    desk.do("onSearch('a')")
+    desk.cut()
+    for number in range(700):
+        desk.publish(number, priority=3, subject='a')
+    desk.do('client.reconnect()')
+    desk.publish(700, priority=3, subject='b')
+    desk.page.log.await_line('shown urgent 700')
+    assert len(desk.page.log.having('shown found')) == 500
+
+
+def test_a_reload_ends_the_old_views():
+    desk = Desk()
+    desk.do("onSearch('old')", 'listeners.pagehide()')
+    client_id, storage = desk.ask('client.options.clientId'), desk.ask('[...stored]')
+    desk.page.stop()
+    desk.open_page(storage)
+    assert desk.ask('client.options.clientId') == client_id
+    desk.do("client.on('message', () => console.log('shown a message'))")
+    desk.publish(1, priority=1, subject='old')
+    desk.publish(2, priority=3, subject='new')
+    assert desk.do() == ['a message', 'urgent 2']
+
+
+def test_a_duplicated_tab_does_not_take_the_session_of_a_reloaded_one():
+    desk = Desk()
+    desk.open_page('[["clientId", "reloaded"]]')
+    first = desk.page
+    desk.open_page(desk.ask('[...stored]'))
+    assert desk.ask('client.options.clientId') != '"reloaded"'
+    desk.publish(1, priority=3)
+    assert desk.do() == ['urgent 1'] and first.log.await_line('shown urgent 1')
+
+
+def test_a_retained_message_shows_again():
+    desk = Desk()
+    desk.publish(1, retain=True, priority=3)
+    assert desk.do() == ['urgent 1']
+    assert desk.do("openView('.priority>=3', show('second'))") == ['second 1', 'urgent 1']
+    desk.cut()
+    assert desk.do('client.reconnect()') == ['second 1', 'urgent 1']
 
 
 def test_the_views_return_after_a_restart_of_the_broker():
