@@ -52,12 +52,12 @@ class Site:
         return words
 
 
-def test_the_timeline():
+def test_the_first_subscription():
     assert OPTIONS['-V'] == '5' and '-c' in OPTIONS
     site = Site()
-    for payload, state, letter, reason, _ in table_rows('incident-timeline'):
-        site.report(payload)
-        assert site.hear() == [f'{reason or state} {letter}'] * bool(state), payload
+    for reading, heard in (-9, ['firing A']), (-8, []), (None, []), (-17, ['recovered A']), (-9, ['firing B']):
+        site.report({'t': reading})
+        assert site.hear() == heard, reading
 
 
 # ---- recipes ----
@@ -83,7 +83,7 @@ STORIES = {
 }
 
 
-@pytest.mark.parametrize('recipe', [row[1] for row in table_rows('incident-recipes')])
+@pytest.mark.parametrize('recipe', sorted({*STORIES, *(row[1] for row in table_rows('incident-recipes'))}))
 @pytest.mark.parametrize('interruption', ['nothing', 'restart', 'crash'])
 def test_only_a_recovery_closes_the_incident_of_a_recipe(recipe, interruption):
     site = Site(f'freezer/%2B?{recipe}')
