@@ -25,9 +25,9 @@ static uint64_t left_ms_of(const struct record *record, uint64_t now_ms) {
     return record->deferral->due_ms > now_ms ? record->deferral->due_ms - now_ms : 1;
 }
 
-uint64_t throttle_wait_left_ms(const struct throttle *throttle, uint64_t key, uint64_t now_ms) {
-    const struct record *record =
-        throttle->delivery->has_becomes ? records_find(&throttle->records, key) : NULL;
+uint64_t throttle_left_ms(const struct throttle *throttle, uint64_t key, uint64_t now_ms) {
+    const bool goes_on = throttle->delivery->has_becomes || throttle_keeps_time(throttle, key);
+    const struct record *record = goes_on ? records_find(&throttle->records, key) : NULL;
     return record == NULL || record->deferral == NULL ? 0 : left_ms_of(record, now_ms);
 }
 

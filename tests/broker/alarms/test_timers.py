@@ -140,15 +140,52 @@ def test_a_wait_that_2_0_0_has_saved_for_a_crash_gets_its_full_time():
 # ---- watchdogs ----
 
 
-def test_a_watchdog_gets_its_full_time_once_after_a_restart_and_after_every_crash():
-    """The outage may have lost the report of a healthy sensor."""
-    site = Site({'pager': SENSORS})
+@pytest.mark.parametrize('first_crashes', [False, True])
+def test_a_watchdog_gets_its_full_time_only_once_for_each_silence(first_crashes):
+    """The outage may have lost the report of a healthy sensor. But nightly outages must not hide a dead one."""
+    site = Site({'pager': SENSORS, 'worker': '$share/g/' + SENSORS})
     site.report('s/1')
-    for time, crashes in (800, False), (1600, True), (2400, True), (2600, False):
+    for time, crashes in (800, first_crashes), (1200, True), (1250, False), (1600, True):
         site.autosave_at(time)
         site.interrupt(crashes)
-    site.run_until(3299, 3301)
-    assert site.alarms['pager'] == [(3301, 's/1', 0)]
+    site.run_until(1699, 1703)
+    assert site.alarms == {name: [(1703, 's/1', 0)] for name in site.alarms}
+
+
+@pytest.mark.parametrize('options', ['', '&changed:.t', '&while&.on=true'])
+def test_a_report_between_two_crashes_earns_the_full_time_again(options):
+    site = Site({'pager': SENSORS + options})
+    site.report('s/1', t=1, on=True)
+    site.interrupt(crashes=True)
+    site.autosave_at(800)
+    site.report('s/1', t=2)
+    site.autosave_at(1600)
+    site.interrupt(crashes=True)
+    site.run_until(2499, 2501)
+    assert [time for time, _, _ in site.alarms['pager']] == [2501]
+
+
+def test_crashes_do_not_hide_a_stuck_sensor():
+    """The first report after the first crash may be a change. The later ones are not."""
+    site = Site({'pager': SENSORS + '&changed:.t&by:1'})
+    site.report('s/1', t=20)
+    for time, reading in (400, 20.1), (800, 19.9), (1200, 20.2):
+        site.autosave_at(time)
+        site.interrupt(crashes=True)
+        site.report('s/1', t=reading)
+    site.run_until(1299, 1303)
+    assert site.alarms['pager'] == [(1303, 's/1', 400)]
+
+
+def test_a_longer_time_counts_after_a_second_crash():
+    site = Site({'pager': SENSORS})
+    site.report('s/1')
+    site.interrupt(crashes=True)
+    site.subscriptions['pager'] = SENSORS.replace('15m', '30m')
+    site.clients['pager'].subscribe(site.subscriptions['pager'], 1)
+    site.interrupt(crashes=True)
+    site.run_until(1799, 1801)
+    assert site.alarms['pager'] == [(1801, 's/1', 0)]
 
 
 @pytest.mark.parametrize('store', STORES)
