@@ -29,15 +29,22 @@ static bool has_word(const char *text, const char *word, const char *borders) {
     return false;
 }
 
-void levels_set_topic_filter(struct throttle *throttle, const char *topic_filter) {
+/* `becomes` also accepts a part of the name, as in $topic[2] LIKE '%CMD' or LOWER($topic[2]) = 'ncmd'. */
+static bool is_in_expression(const struct throttle *throttle, const struct quiet_level *level) {
     const char *expression = sf_filter_text(throttle->filter, NULL);
+    if (!throttle->delivery->has_becomes) {
+        return has_word(expression, level->name, expression_borders);
+    }
+    return sf_filter_reads_topic(throttle->filter) &&
+           (strstr(expression, "CMD") != NULL || strstr(expression, "cmd") != NULL);
+}
+
+void levels_set_topic_filter(struct throttle *throttle, const char *topic_filter) {
     const bool is_for_hosts = sparkplug_role_of(topic_filter) == SPARKPLUG_ROLE_HOST_STATE;
-    const bool tells_apart =
-        throttle->delivery->has_becomes && sf_filter_reads_topic(throttle->filter);
     for (size_t i = 0; i < N_QUIET_LEVELS; i++) {
         const struct quiet_level *level = &quiet_levels[i];
-        if (tells_apart || has_word(topic_filter, level->name, topic_borders) ||
-            has_word(expression, level->name, expression_borders) ||
+        if (has_word(topic_filter, level->name, topic_borders) ||
+            is_in_expression(throttle, level) ||
             (is_for_hosts && level->role == SPARKPLUG_ROLE_HOST_STATE)) {
             throttle->watched_levels |= (uint8_t)(1U << i);
         }

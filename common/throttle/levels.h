@@ -6,7 +6,7 @@
  * deaths show `silent` that a device is alive, and a host's STATE is quiet while the host is healthy.
  *
  * These messages count only if the topic filter or the expression names their level, such as NCMD, or if the topic filter
- * can match only STATE. For `becomes` it is enough that the condition or a where: reads the topic.
+ * can match only STATE. With `becomes`, an expression names commands if it reads the topic, and contains CMD or cmd.
  */
 #ifndef THROTTLE_LEVELS_H
 #define THROTTLE_LEVELS_H

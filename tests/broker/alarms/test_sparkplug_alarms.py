@@ -142,13 +142,20 @@ def test_an_end_without_the_metric_of_get_is_null():
         (f'becomes:10s&{HOT}', 'DCMD:T=95 wait'),
         (f'becomes&resolve&per:$topic[3]&{HOT}', 'DCMD:T=95 T=91+ DCMD:T=5 DCMD:T=95 T=92 restart DCMD:T=5 T=20-'),
         (f'becomes&partial&per:$topic[3]&{HOT}&.metrics.S>0', 'T=91,S=0 DCMD:S=5 S=5+'),
-        (f'becomes&$topic[3]=n&{HOT}', 'DCMD:T=95+'),
-        (f'becomes&where:$topic[3]=n&{HOT}', 'DCMD:T=95+'),
-        ("becomes&sql:$topic LIKE 'sp%25' AND .metrics.T > 80", 'DCMD:T=95+'),
+        (f'becomes&$topic[3]=n&{HOT}', 'DCMD:T=95'),
+        (f'becomes&where:$topic[3]=n&{HOT}', 'DCMD:T=95'),
+        ("becomes&sql:$topic LIKE 'sp%25' AND .metrics.T > 80", 'DCMD:T=95'),
+        (f'becomes&resolve&per:$topic[3]&$topic[4]=d&{HOT}', 'T=91+ DCMD:T=20 T=20-'),
+        ('becomes&resolve&per:$topic[3]&$topic[2]=DDEATH', 'DDEATH:T=0+ DCMD:T=1 DBIRTH:T=1-'),
+        ('becomes&$topic[4]=d&.metrics.ValveCmd>0', 'DCMD:ValveCmd=1 ValveCmd=1+'),
+        ("becomes&sql:.metrics.T > 80 OR .metrics.Last = 'DCMD'", 'DCMD:T=95'),
+        (f'becomes&resolve&$topic[2]=DCMD&{HOT}', 'DCMD:T=95+ DCMD:T=20-'),
+        (f'becomes&where:$topic[2]=DCMD&{HOT}', 'DCMD:T=95+'),
+        ("becomes&sql:$topic[2] ENDSWITH 'CMD' AND .metrics.T > 80", 'DCMD:T=95+'),
         ("becomes&sql:LOWER($topic) LIKE '%25cmd%25' AND .metrics.T > 80", 'DCMD:T=95+'),
     ],
 )
-def test_a_command_is_no_reading_unless_the_filter_reads_the_topic(expression, story):
+def test_a_command_is_no_reading_unless_the_filter_asks_for_commands(expression, story):
     check(expression, story)
 
 
@@ -159,7 +166,7 @@ def test_an_alarm_that_names_the_level_audits_commands():
 
 
 def test_a_command_still_ends_an_incident_that_a_command_has_opened():
-    plant = Plant(ALL + f'becomes&resolve&$topic[3]=n&{HOT}')
+    plant = Plant(ALL + f'becomes&resolve&$topic[2]=DCMD&{HOT}')
     assert plant.play('DCMD:T=95') == 'DCMD:T=95+'
     plant.pager.subscribe(ALL + f'becomes&resolve&{HOT}')
     plant.messages()
