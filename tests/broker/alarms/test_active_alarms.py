@@ -133,6 +133,39 @@ def test_a_board_can_tell_that_a_restart_has_lost_alarms():
     assert site.control('listAlarms')['runId'] != before
 
 
+def test_the_list_says_since_when_it_knows_the_faults():
+    site = Site()
+
+    def age_after(*subscriptions, **options):
+        site.wait(100)
+        site.connect(*subscriptions, **options)
+        data = site.control('listAlarms')
+        return data['now'] - data['knownSince']
+
+    assert age_after('a?becomes&.t>1', 'b?.t>1', 'c') == 100, 'the start of the broker'
+    assert age_after(HOT) == 0
+    assert age_after(HOT) == 100, 'a resumed session has missed nothing'
+    assert age_after(HOT, clean_start=True) == 0
+    assert age_after(HOT.replace('10', '5')) == 0, 'a lower threshold'
+    assert age_after('?silent:1h&resolve/t/+') == 0
+    site.wait(100)
+    site.restart()
+    assert age_after() == 100
+
+
+def test_a_default_filter_with_resolve_counts_as_a_new_subscription():
+    def config(limit):
+        return {'subscriptions': [{'name': 'hot', 'for': 'TRUE', 'topic': 't/+', 'filter': f'becomes&resolve&.t>{limit}'}]}
+
+    site = Site('t/+', config=config(10))
+    for limit, age in (10, 100), (5, 0):
+        site.wait(100)
+        site.write_config(config(limit))
+        site.reload_files()
+        data = site.control('listAlarms')
+        assert data['now'] - data['knownSince'] == age
+
+
 def test_unsubscribe_and_clean_start_take_their_alarms_off_the_list():
     site = Site(HOT, PER)
     site.say(11)

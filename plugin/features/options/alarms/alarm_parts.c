@@ -4,9 +4,18 @@
 #include "filter/base/hash.h"
 #include "plugin/core/broker/invariant.h"
 
+#include <time.h>
+
 void all_alarms_init(struct all_alarms *alarms, struct outboxes *outboxes) {
     alarms->outboxes = outboxes;
     sf_hash_make_key(alarms->active.seed);
+    alarms->active.known_since_s = time(NULL);
+}
+
+void all_alarms_note_filter(struct all_alarms *alarms, const struct sf_filter *filter) {
+    if (sf_filter_has_alarms(filter) && sf_filter_delivery(filter)->resolves) {
+        alarms->active.known_since_s = time(NULL);
+    }
 }
 
 void all_alarms_deinit(struct all_alarms *alarms) {

@@ -38,6 +38,7 @@ struct active_alarms {
     struct live_message live;        /* the last of those messages, so that subscribers share it */
     uint64_t seed[2];                /* for IDs; each start of the broker has another */
     uint64_t n_untracked, n_forgotten;
+    int64_t known_since_s; /* by the wall clock: the last start of the broker, or of a filter with `resolve` */
 };
 
 /* The rollbacks of all clients (rollbacks.h). */
@@ -83,6 +84,10 @@ struct all_alarms {
 
 /* `alarms` must be zeroed. */
 void all_alarms_init(struct all_alarms *alarms, struct outboxes *outboxes);
+
+/* Call this when a subscription gets a filter that it did not have. With `resolve`, that filter has missed the faults
+ * that were reported until now. */
+void all_alarms_note_filter(struct all_alarms *alarms, const struct sf_filter *filter);
 
 /* Call this after all feeds have ended. A zeroed struct is allowed. */
 void all_alarms_deinit(struct all_alarms *alarms);
