@@ -155,7 +155,9 @@ def test_the_list_says_since_when_it_knows_the_faults():
 
 def test_a_default_filter_with_resolve_counts_as_a_new_subscription():
     def config(limit):
-        return {'subscriptions': [{'name': 'hot', 'for': 'TRUE', 'topic': 't/+', 'filter': f'becomes&resolve&.t>{limit}'}]}
+        return {
+            'subscriptions': [{'name': 'hot', 'for': 'TRUE', 'topic': 't/+', 'filter': f'becomes&resolve&.t>{limit}'}]
+        }
 
     site = Site('t/+', config=config(10))
     for limit, age in (10, 100), (5, 0):

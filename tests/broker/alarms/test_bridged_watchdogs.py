@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A bridge fetches the retained messages again at each connection. They must not keep a dead device's watchdog quiet."""
 
+import itertools
 import time
 
 import brokers
 import pytest
 from cases import to_close
-from connection import PATIENCE_S
+from connection import PATIENCE_S, publish_packets
 from plugin_broker import PluginBroker
 
 WATCHDOG = 'f/%2B?silent:100s'
@@ -20,38 +21,48 @@ class Site:
         to_close.append(reservation.close)
         self.edge = PluginBroker(f'log_type all\n{edge_lines}listener {port} 127.0.0.1\n')
         self.hub = PluginBroker(
-            f'connection edge\naddress 127.0.0.1:{port}\nbridge_protocol_version mqttv50\nremote_clientid hub\n'
+            f'log_type all\nconnection edge\naddress 127.0.0.1:{port}\nbridge_protocol_version mqttv50\nremote_clientid hub\n'
             f'remote_username ann\nkeepalive_interval 6000\nnotifications false\nrestart_timeout 1\ntopic {line}\n'
             + bridge_lines
         )
-        self.qos, self.n_connections = qos, 0
+        self.qos, self.n_connections, self.numbers = qos, 0, itertools.count(1)
         self.pager = self.hub.add_client('pager', *[watchdog] * bool(watchdog))
         self.hub.save()
         self.await_bridge()
         self.report()
 
-    def settle(self):
-        """Enough turns of both loops for the handshakes of QoS 2."""
-        for _ in range(4):
-            self.edge.settle(4)
-            self.hub.settle(4)
+    def await_log(self, broker, text, times, step_s=0):
+        deadline = time.monotonic() + PATIENCE_S
+        while broker.log().count(text) < times:
+            assert time.monotonic() < deadline, text
+            broker.wait(step_s)
 
     def await_bridge(self):
-        deadline = time.monotonic() + PATIENCE_S
         self.n_connections += 1
-        while self.edge.log().count('Sending SUBACK to hub') < self.n_connections:
-            assert time.monotonic() < deadline, 'the bridge does not subscribe'
-            self.hub.wait(0.5)
-            self.edge.settle()
-        self.settle()
+        self.await_log(self.hub, 'sending CONNECT', self.n_connections, step_s=0.5)
+        self.await_log(self.edge, 'Sending SUBACK to hub', self.n_connections)
+        self.await_link()
+
+    def await_link(self):
+        """Until the hub has all that the edge has sent."""
+        witness = self.hub.add_client('witness', 'f/last/+', qos=0, expiry_s=0)
+        self.publish(f'f/last/{next(self.numbers)}', 'last', retain=False)
+        while not witness.inbox:
+            witness.read()
+        witness.leave()
+
+    def publish(self, topic, payload, retain):
+        self.edge.publisher.ping(publish_packets(topic, payload.encode(), self.qos, retain, next(self.numbers)))
 
     def report(self, payload='online', topic='f/1'):
-        self.edge.publisher.publish(topic, payload.encode(), retain=True, qos=self.qos)
-        self.edge.publisher.messages()
-        self.settle()
+        self.publish(topic, payload, retain=True)
+        self.await_link()
 
     def cut(self):
-        self.edge.add_client('hub').leave()  # takes the bridge's connection over
+        """Take the bridge's connection over, and wait until the hub knows."""
+        n_before = self.hub.log().count('Client local.hub ')
+        self.edge.add_client('hub').leave()
+        self.await_log(self.hub, 'Client local.hub ', n_before + 1)
 
     def fires(self, story):
         """A step is a number of seconds, an event, or the payload of a report. A reconnect takes about two seconds."""
@@ -105,7 +116,7 @@ def test_a_report_during_the_outage_counts_if_it_differs():
     site = Site(bridge_lines='cleansession true\n')
     site.fires('60')
     site.cut()
-    site.report('later')
+    site.publish('f/1', 'later', retain=True)
     site.await_bridge()
     assert not site.fires('90')
     assert site.fires('11')
