@@ -110,7 +110,7 @@ def test_without_resolve_neither_the_tab_nor_the_preview_looks_complete() -> Non
     says('#no-active', 'No subscription has resolve, so the broker cannot say what is in alarm.')
     check_accessibility()
     broker.subscribe('doors', 'door?becomes&resolve&.open=true')
-    says('#no-active', 'No alarm is active among the subscriptions that have resolve.')
+    says('#no-active', 'No alarm is known among the subscriptions that have resolve.')
     browser.run('location.hash = "#alarms&of=pager-warm"')
     says('#no-active', 'No subscription of this client has resolve')
 
@@ -125,7 +125,7 @@ def test_rows_stay_current_but_do_not_move_under_the_pointer() -> None:
     broker = start()
     devices, client = Client(broker), pager(broker, 'pager', WARM)
     open_alarms(broker)
-    says('#no-active', 'No alarm is active.')
+    says('#no-active', 'No alarm is known.')
     devices.publish([freezer(1, 0), freezer(2, 0)])
     await_devices(1, 2)
     row = 'document.querySelector("#active tr:nth-child(2) a")'
@@ -270,12 +270,57 @@ def test_the_tab_says_that_a_restart_has_lost_alarms() -> None:
     client = pager(broker, 'pager', WARM)
     browser.click('nav [data-view=alarms]')
     says('#restarted:not([hidden])', 'Devices that have not reported since are missing')
-    says('#no-active', 'The broker knows of no alarm, but the restart may have lost some.')
+    says('#no-active', 'No alarm is known. A fault last reported before')
     check_accessibility()
     save_picture('alarms-restarted')
     browser.click('#devices-checked')
-    says('#no-active', 'No alarm is active.')
+    says('#no-active', 'No alarm is known.')
     browser.find('#restarted[hidden]')
+
+
+def says_since() -> str:
+    """The empty tab must name the broker's present time."""
+    now = browser.run("return ask('listAlarms').then(({now}) => dateAndClockOf(1000 * now))")
+    says('#no-active:not([hidden])', f'No alarm is known. A fault last reported before {now} may be missing.')
+    return now
+
+
+def test_a_subscriber_that_has_lost_its_alarms_gives_no_all_clear() -> None:
+    broker = start()
+    devices = Client(broker)
+    open_alarms(broker)
+
+    def subscribe_anew() -> Connection:
+        client = Connection(broker.port, 'pager', '', expiry_s=0, clean_start=True)
+        client.subscribe(WARM)
+        return client
+
+    client = subscribe_anew()
+    first = says_since()
+    devices.publish([freezer(i, 0) for i in range(4)])
+    await_devices(0, 1, 2, 3)
+    devices.wait(5)
+    client.disconnect(expiry_s=0)
+    client = subscribe_anew()
+    assert says_since() != first
+    check_accessibility()
+
+
+def test_a_reload_after_a_restart_gives_no_all_clear() -> None:
+    broker = start()
+    client = pager(broker, 'pager', WARM)
+    devices = Client(broker)
+    devices.publish([freezer(i, 0) for i in range(4)])
+    open_alarms(broker)
+    await_devices(0, 1, 2, 3)
+    devices.wait(5)
+    client.ping()
+    broker.stop()
+    broker.start()
+    client = pager(broker, 'pager', WARM)
+    browser.run('window.isOld = true; location.reload()')
+    browser.wait(f'!window.isOld && {LISTED}')
+    says_since()
 
 
 def test_a_restart_is_no_loss_if_the_sessions_are_saved() -> None:
@@ -315,7 +360,7 @@ def test_a_frozen_broker_gives_no_all_clear() -> None:
     finally:
         broker.process.send_signal(signal.SIGCONT)
     says('#connection', 'Connected to')
-    says('#no-active', 'No alarm is active.')
+    says('#no-active', 'No alarm is known.')
 
 
 def test_a_share_group_is_not_told_to_add_resolve() -> None:

@@ -48,6 +48,22 @@ def save_picture(name: str) -> None:
     browser.save_picture(f'{os.environ["TEST_PICTURES"]}/{name}.png')
 
 
+def await_focus(selector: str) -> None:
+    browser.wait(f'document.activeElement.matches({selector!r})')
+
+
+def test_the_focus_stays_with_the_switch() -> None:
+    open_clients(start())
+    switch('off')
+    await_focus('#switch-on')
+    switch('on')
+    await_focus('#switch-off')
+    switch('off')
+    browser.click('nav [data-view=rules]')
+    switch('on')
+    await_focus('nav [data-view=rules]')
+
+
 def test_off_and_on_until_a_restart() -> None:
     broker = start()
     open_clients(broker)

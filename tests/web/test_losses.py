@@ -178,7 +178,7 @@ def test_a_broken_payload_is_not_the_mistake_of_a_filter():
     files = [('config', '{"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}')]
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/config\n', files=files)
     broken = {f'nan{i}?.t>5': '{"t":n/a}' for i in range(11)}  # the eleventh gets only the note on all its messages
-    broken |= {'comma?.t>5': '{"t":"21,5"}', 'spBv1.0/g/NDATA/n?get:.&kv:.metrics.t>5': 'garbage'}
+    broken |= {'comma?.t>5': '{"t":"21,5"}', 'spBv1.0/g/NDATA/n?get:.&.metrics.t>5': 'garbage'}
     payloads = broken | {'misspelt?.t>5': '{"T":21}'}
     client = Client(broker)
     for subscription in payloads:
@@ -284,3 +284,20 @@ def test_a_large_payload_leaves_the_page_short_on_a_phone():
         says('#client-verdict', 'held back')
         assert browser.run('return document.documentElement.scrollHeight') < 4 * 800, topic
     says('#payload', ' … (70,000 characters)')
+
+
+def test_problems_show_a_filter_as_its_client_wrote_it() -> None:
+    broker = start()
+    client = Client(broker)
+    written = [
+        'a?becomes&resolve&.Temperature>10',
+        'b?becomes&where:.kind=1&.Temperature>10',
+        '?becomes&.Temperature>10/c',
+    ]
+    for subscription in written:
+        client.subscribe(subscription)
+    for _ in range(60):
+        client.publish([(topic, '{"kind":1,"temperature":21}') for topic in 'abc'])
+    open_page(broker.address + '#refused', 'document.querySelector("#noted tr")')
+    says('#noted', 'it has .temperature')
+    assert set(texts('#noted td.code')) == set(written)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Whether a restart of the broker would lose alarms, or has lost some. The broker forgets the alarms of a session that it
- * does not save. Afterwards it knows nothing of them, so only a page that was open can tell.
+ * does not save. Afterwards it knows nothing of them, so only a page that was open can tell that some are lost.
  */
 'use strict';
 

@@ -11,6 +11,7 @@ const switchDialog = /** @type {HTMLDialogElement} */ ($('switch'));
 
 /** @param {Answers['getStats']} stats */
 function showSwitch({enabled, bypass, configFile}) {
+    const hadFocus = switchDialog.open || document.activeElement?.matches('#switch-off, #switch-on');
     $('switch-off').hidden = !enabled;
     $('bypass').hidden = !bypass;
     $('switch-is-saved').hidden = !configFile;
@@ -18,6 +19,13 @@ function showSwitch({enabled, bypass, configFile}) {
     /* The setting can change while the dialog is open. */
     const isOffered = switchDialog.dataset.direction == 'off' ? enabled : bypass;
     if (!isOffered) switchDialog.close();
+    if (hadFocus && !switchDialog.open) focusSwitch();
+}
+
+/** A switch hides its own button. The focus goes to the opposite one, or to the open tab's link if that has none. */
+function focusSwitch() {
+    const isShown = (/** @type {HTMLElement} */ element) => element.offsetParent != null;
+    (all('#switch-off, #switch-on').find(isShown) ?? all('nav [aria-current]')[0])?.focus({preventScroll: true});
 }
 
 /** @param {Direction} direction */

@@ -34,7 +34,7 @@ function durationOf(seconds) {
 /** @param {Promise<void>} knowsRestarts no all-clear may be shown before it has resolved */
 async function showAlarms(knowsRestarts) {
     const [clientid, search, offset] = [alarmsClient(), input('alarm-search').value.trim(), alarmsOffset];
-    const [{alarms, totalCount, now, runId}, unlisted, listable] = await Promise.all([
+    const [{alarms, totalCount, now, knownSince, runId}, unlisted, listable] = await Promise.all([
         ask('listAlarms', {clientid, search, offset, count: ALARMS_A_PAGE}),
         ask('listFilters', {clientid, withoutResolve: true, sort: 'clientid', count: MAX_UNLISTED}),
         ask('listFilters', {clientid, search: '&resolve', count: 0}),
@@ -57,7 +57,7 @@ async function showAlarms(knowsRestarts) {
     }
     $('alarms-of').hidden = clientid === undefined;
     show($('alarms-client'), clientid ?? '');
-    show($('no-active'), whyNoAlarms(search, listable.totalCount, unlisted.totalCount));
+    show($('no-active'), whyNoAlarms(search, listable.totalCount, unlisted.totalCount, knownSince));
     showAlarmRows(alarms, now, offset == 0);
 }
 
@@ -65,15 +65,14 @@ async function showAlarms(knowsRestarts) {
  * @param {string} search
  * @param {number} nListable subscriptions with resolve
  * @param {number} nUnlisted alarm subscriptions without it
+ * @param {number} knownSince the last start of the broker, or of a subscription with resolve
  */
-function whyNoAlarms(search, nListable, nUnlisted) {
+function whyNoAlarms(search, nListable, nUnlisted, knownSince) {
     const whose = alarmsClient() === undefined ? '' : ' of this client';
     if (nListable == 0) return `No subscription${whose} has resolve, so the broker cannot say what is in alarm.`;
     const scope = nUnlisted ? ' among the subscriptions that have resolve' : '';
-    if (search) return `No active alarm contains this${scope}.`;
-    return restarts.lostAt
-        ? `The broker knows of no alarm${scope}, but the restart may have lost some.`
-        : `No alarm is active${scope}.`;
+    const answer = search ? 'No active alarm contains this' : 'No alarm is known';
+    return `${answer}${scope}. A fault last reported before ${dateAndClockOf(1000 * knownSince)} may be missing.`;
 }
 
 /** The offset of the last page. @param {number} total */
