@@ -5,6 +5,7 @@
 #include "filter/eval/comparison.h"
 
 #include "filter/base/choice.h"
+#include "filter/base/like.h"
 #include "filter/eval/any.h"
 #include "filter/eval/elements.h"
 #include "filter/eval/eval.h"
@@ -76,8 +77,41 @@ static unsigned find_in_field(struct sf_message *message, uint32_t slot) {
     return sf_json_gaps(&message->json, &fields->paths, sf_fields_path(fields, slot));
 }
 
+/* Whether a separator is like "temp":, so that the call is meant to cut the text of JSON. */
+static bool cuts_json(const struct sf_call *call) {
+    for (uint32_t i = 0; i < call->n_stages; i++) {
+        if (sf_text_has(call->stages[i].string, '"')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What the part contains that the call in `slot` takes of `text`: x,unavailable has no second reading. `whole` is what
+ * the text itself contains. */
+static unsigned find_in_part(const struct sf_comparison *comparison, struct sf_message *message,
+                             uint32_t slot, struct sf_text text, bool is_container,
+                             unsigned whole) {
+    struct sf_call_text at;
+    if ((is_container && !cuts_json(sf_fields_call(&message->schema->fields, slot))) ||
+        !sf_message_call_text(message, slot, text, &at)) {
+        return FOUND_NOTHING | FOUND_OTHER_FORM;
+    }
+    if (!sf_call_lacks_part(at)) {
+        return (whole & FOUND_WORD) != 0
+                   ? whole
+                   : classify(sf_text_trim(at.text), sf_text_is_number(at.text));
+    }
+    /* A missing part answers IS [NOT] NULL, unless the text is of another kind, as `rebooting` is beside B7,21,E5. */
+    const bool is_same_kind = (at.stage->integer >= -2 && at.stage->integer <= 2) ||
+                              sf_contains(at.text, at.stage->string);
+    return is_same_kind && (comparison->named & FOUND_NULL) != 0 ? whole
+                                                                 : FOUND_NOTHING | FOUND_OTHER_FORM;
+}
+
 /* A path with [*] is missing if no element has it. A number, true or false in place of its list counts as a word. */
-static unsigned find_in_elements(struct sf_message *message, uint32_t slot) {
+static unsigned find_in_elements(const struct sf_comparison *comparison, struct sf_message *message,
+                                 uint32_t slot, uint32_t part_slot) {
     const struct sf_fields *fields = &message->schema->fields;
     const struct sf_elements *list = sf_elements_read(message, slot);
     if (!list->is_list) {
@@ -95,7 +129,10 @@ static unsigned find_in_elements(struct sf_message *message, uint32_t slot) {
         if ((value->state & SF_VALUE_UNCONVERTED) != 0) {
             sf_value_set_number(value, sf_number_parse(text));
         }
-        found |= classify(text, (value->state & SF_VALUE_NOT_NUMBER) == 0);
+        const unsigned whole = classify(text, (value->state & SF_VALUE_NOT_NUMBER) == 0);
+        found |= part_slot == 0 ? whole
+                                : find_in_part(comparison, message, part_slot, text,
+                                               sf_value_is_filled(value), whole);
     }
     return found == 0 || list->is_cut ? FOUND_NOTHING : found;
 }
@@ -131,32 +168,32 @@ static unsigned find_in_values(struct sf_message *message, uint32_t slot) {
     return found;
 }
 
-/* For SPLIT_PART the part counts, not the whole field: x,unavailable has no second reading. */
-static unsigned find_in_one(const struct sf_comparison *comparison, struct sf_message *message,
-                            uint32_t slot) {
-    const unsigned found = find_in_field(message, slot);
-    if (comparison->part_slot == 0 || (found & FOUND_VALUE) == 0 ||
-        slot != sf_fields_argument(&message->schema->fields, comparison->part_slot)) {
-        return found;
+/* For a field without [*] that has a value. As $payload, [OK] may be meant as a text. */
+static bool is_container(struct sf_message *message, uint32_t slot) {
+    if (slot < SF_N_ATTRIBUTES || slot != message->schema->fields.payload_slot) {
+        return sf_value_is_filled(sf_message_value(message, slot, 0));
     }
-    (void)sf_message_value(message, comparison->part_slot, 0);
-    if (sf_message_lacks_memory(message)) {
-        return FOUND_NOTHING;
-    }
-    const struct sf_call_text at = sf_message_call_text(message, comparison->part_slot);
-    return at.stage != NULL && at.stage->function->part_of != NULL
-               ? FOUND_NOTHING
-               : classify(sf_text_trim(at.text), sf_text_is_number(at.text));
+    const struct sf_text text = sf_message_text(message, slot);
+    return sf_text_starts_with(text, "{") && sf_ends_with(text, sf_text_of("}"));
 }
 
 unsigned sf_comparison_find(const struct sf_comparison *comparison, struct sf_message *message,
-                            uint32_t slot) {
+                            uint32_t i) {
+    const uint32_t slot = comparison->slots[i];
+    const uint32_t part_slot =
+        comparison->has_parts ? comparison->slots[comparison->n_slots + i] : 0;
     if (comparison->has_all_values) {
         return find_in_values(message, slot);
     }
-    return sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS
-               ? find_in_elements(message, slot)
-               : find_in_one(comparison, message, slot);
+    if (sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS) {
+        return find_in_elements(comparison, message, slot, part_slot);
+    }
+    const unsigned whole = find_in_field(message, slot);
+    if (part_slot == 0 || (whole & FOUND_VALUE) == 0) {
+        return whole;
+    }
+    return find_in_part(comparison, message, part_slot, sf_message_text(message, slot),
+                        is_container(message, slot), whole);
 }
 
 /* What the fields of a comparison contain (enum found). Of a list with some of `outweighs`, only those count. */
@@ -167,10 +204,11 @@ static unsigned find_in_fields(const struct sf_comparison *comparison, struct sf
         uint32_t slot = comparison->slots[i];
         if (comparison->has_all_values ||
             sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS) {
-            const unsigned in_list = sf_comparison_find(comparison, message, slot);
+            const unsigned in_list = sf_comparison_find(comparison, message, i);
             found |= (in_list & outweighs) != 0 ? in_list & outweighs : in_list;
         } else {
-            found |= find_in_one(comparison, message, slot);
+            found |= comparison->has_parts ? sf_comparison_find(comparison, message, i)
+                                           : find_in_field(message, slot);
         }
     }
     return found;
@@ -322,7 +360,7 @@ void sf_comparisons_lack_readings(const struct sf_delivery *delivery, struct sf_
     for (const struct sf_comparison *c = delivery->comparisons; c != NULL; c = c->next) {
         const unsigned found = find_in_fields(c, message, 0);
         if (((found & FOUND_NO_READING) != 0 && !c->excludes_texts) ||
-            (found == FOUND_NOTHING && is_no_reading)) {
+            ((found & FOUND_ANY) == FOUND_NOTHING && is_no_reading)) {
             bits_out[c->number / 64] |= UINT64_C(1) << c->number % 64;
         }
     }

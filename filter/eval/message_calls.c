@@ -7,6 +7,7 @@
 
 #include "filter/base/letters.h"
 #include "filter/base/timestamp.h"
+#include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 #include "filter/model/ast.h"
 
@@ -93,8 +94,9 @@ static inline struct sf_text in_its_case(struct sf_message *message, uint32_t sl
 }
 
 static inline struct sf_call_text run_text_stages(struct sf_message *message, uint32_t slot,
-                                                  const struct sf_call *call) {
-    struct sf_call_text at = {call->stages, sf_message_text(message, call->argument)};
+                                                  const struct sf_call *call,
+                                                  struct sf_text argument) {
+    struct sf_call_text at = {call->stages, argument};
     for (; at.stage < call->stages + call->n_stages; at.stage++) {
         const struct sf_function *function = at.stage->function;
         if (function->letters != 0) {
@@ -117,8 +119,32 @@ static inline struct sf_call_text run_text_stages(struct sf_message *message, ui
     return at;
 }
 
-struct sf_call_text sf_message_call_text(struct sf_message *message, uint32_t slot) {
-    return run_text_stages(message, slot, sf_fields_call(&message->schema->fields, slot));
+/* False: out of memory, which is reported. */
+static inline bool reserve_for(struct sf_message *message, const struct sf_call *call,
+                               size_t bytes) {
+    if (call->letters != 0 && !sf_message_reserve_folded(message, bytes)) {
+        sf_message_report_no_memory(message);
+        return false;
+    }
+    return true;
+}
+
+bool sf_message_call_text(struct sf_message *message, uint32_t slot, struct sf_text argument,
+                          struct sf_call_text *at_out) {
+    const struct sf_call *call = sf_fields_call(&message->schema->fields, slot);
+    if (!reserve_for(message, call, argument.bytes)) {
+        return false;
+    }
+    *at_out = run_text_stages(message, slot, call, argument);
+    return true;
+}
+
+/* `at` has reached the stage that gives a number. */
+static inline struct sf_number run_number_stages(struct sf_message *message, uint32_t slot,
+                                                 const struct sf_call *call,
+                                                 struct sf_call_text at) {
+    return sf_call_number(call, at.stage, in_its_case(message, slot, at),
+                          call->reader->reads_clock ? now_us(message) : 0, message->is_fresh);
 }
 
 /* Remember to empty the slot of a function: after the message, or after the present element. */
@@ -145,11 +171,11 @@ __attribute__((noinline)) void sf_message_calculate(struct sf_message *message, 
     }
     touch_function(message, slot, call->argument);
     message->values[slot].bytes = SF_NO_RESULT;
-    if (call->letters != 0 && !sf_message_reserve_folded(message, value->bytes)) {
-        sf_message_report_no_memory(message);
+    if (!reserve_for(message, call, value->bytes)) {
         return;
     }
-    const struct sf_call_text at = run_text_stages(message, slot, call);
+    const struct sf_call_text at =
+        run_text_stages(message, slot, call, sf_message_text(message, call->argument));
     if (at.stage == NULL && at.letters != 0) {
         /* A part of a container's text is only a text. */
         set_folded(message, slot, at.text, at.letters,
@@ -161,12 +187,10 @@ __attribute__((noinline)) void sf_message_calculate(struct sf_message *message, 
         message->texts[slot] = at.text.data;
         return;
     }
-    if (at.stage->function->part_of != NULL) {
-        return; /* the part is missing */
+    if (sf_call_lacks_part(at)) {
+        return;
     }
-    const struct sf_number number =
-        sf_call_number(call, at.stage, in_its_case(message, slot, at),
-                       reader->reads_clock ? now_us(message) : 0, message->is_fresh);
+    const struct sf_number number = run_number_stages(message, slot, call, at);
     if (number.kind != SF_NUMBER_NONE) {
         sf_value_set_number(&message->values[slot], number);
         message->values[slot].bytes = SF_ABSENT;
@@ -203,22 +227,58 @@ bool sf_filter_may_have_unread_argument(const struct sf_filter *filter,
     return (message->unread & SF_UNREAD_ARGUMENT) != 0;
 }
 
-const char *sf_message_function_fault(struct sf_message *message, const struct sf_field *field) {
-    if (field->source != SF_SOURCE_FUNCTION || !sf_message_is_bound(message)) {
-        return NULL;
+static struct sf_call_fault find_fault(struct sf_message *message, uint32_t slot,
+                                       struct sf_text argument) {
+    const struct sf_call *call = sf_fields_call(&message->schema->fields, slot);
+    struct sf_call_text at;
+    if (!sf_message_call_text(message, slot, argument, &at) || at.stage == NULL ||
+        (!sf_call_lacks_part(at) &&
+         run_number_stages(message, slot, call, at).kind != SF_NUMBER_NONE)) {
+        return (struct sf_call_fault){0};
     }
-    const uint32_t slot = sf_fields_find(&message->schema->fields, field);
-    if (slot == SF_NO_SLOT || sf_message_value(message, slot, 0)->bytes != SF_NO_RESULT ||
-        sf_message_lacks_memory(message)) {
-        return NULL;
-    }
-    const struct sf_call_text at = sf_message_call_text(message, slot);
-    return at.stage->function->why_none(at.text);
+    const struct sf_function *function = at.stage->function;
+    return (struct sf_call_fault){.why = function->why_none(at.text),
+                                  .text = at.text,
+                                  .is_of_part = at.text.bytes < argument.bytes,
+                                  .lacks_part = sf_call_lacks_part(at),
+                                  .is_meant = function->may_be_meant != NULL &&
+                                              function->may_be_meant(at.text)};
 }
 
-struct sf_text sf_message_faulty_part(struct sf_message *message, const struct sf_field *field) {
-    const uint32_t slot = sf_fields_find(&message->schema->fields, field);
-    const struct sf_call_text at = sf_message_call_text(message, slot);
-    const uint32_t argument = sf_fields_argument(&message->schema->fields, slot);
-    return at.text.bytes < message->values[argument].bytes ? at.text : (struct sf_text){0};
+static struct sf_call_fault find_fault_in_list(struct sf_message *message, uint32_t slot,
+                                               const struct sf_elements *list) {
+    enum { MAX_TRIED = 256 }; /* the elements of a list are usually alike */
+    struct sf_call_fault first = {0};
+    bool has_result = false;
+    for (uint32_t i = 0; i < list->n && i < MAX_TRIED; i++) {
+        const struct sf_call_fault fault =
+            find_fault(message, slot, (struct sf_text){list->texts[i], list->values[i].bytes});
+        if (fault.is_meant) {
+            return fault;
+        }
+        first = i == 0 ? fault : first;
+        has_result |= fault.why == NULL;
+    }
+    return has_result ? (struct sf_call_fault){0} : first;
+}
+
+struct sf_call_fault sf_message_call_fault(struct sf_message *message,
+                                           const struct sf_field *field) {
+    const struct sf_fields *fields = &message->schema->fields;
+    const uint32_t slot = field->source == SF_SOURCE_FUNCTION && sf_message_is_bound(message)
+                              ? sf_fields_find(fields, field)
+                              : SF_NO_SLOT;
+    if (slot == SF_NO_SLOT) {
+        return (struct sf_call_fault){0};
+    }
+    const uint32_t argument = sf_fields_argument(fields, slot);
+    if (sf_message_value(message, slot, 0)->bytes == SF_NO_RESULT) {
+        return find_fault(message, slot, sf_message_text(message, argument));
+    }
+    const bool may_fail = field->call->takes_part || field->call->reader->why_none != NULL;
+    if (may_fail && sf_fields_source(fields, argument) == SF_SOURCE_ELEMENTS &&
+        (message->values[argument].state & SF_VALUE_ABSENT) != 0) {
+        return find_fault_in_list(message, slot, sf_elements_read(message, argument));
+    }
+    return (struct sf_call_fault){0};
 }

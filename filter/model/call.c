@@ -9,7 +9,7 @@ static const struct sf_function bare_value = {SF_BARE_VALUE};
 static const struct sf_stage bare_stage = {&bare_value};
 const struct sf_call sf_bare_value = {&bare_stage, 1, .reader = &bare_value};
 
-size_t sf_call_bytes(const struct sf_call *call) {
+static size_t bytes_of_copy(const struct sf_call *call) {
     size_t bytes = sizeof *call + call->n_stages * sizeof *call->stages;
     for (uint32_t i = 0; i < call->n_stages; i++) {
         bytes += call->stages[i].string.bytes;
@@ -18,7 +18,7 @@ size_t sf_call_bytes(const struct sf_call *call) {
 }
 
 struct sf_call *sf_call_copy(const struct sf_call *call) {
-    struct sf_call *copy = malloc(sf_call_bytes(call));
+    struct sf_call *copy = malloc(bytes_of_copy(call));
     if (copy == NULL) {
         return NULL;
     }

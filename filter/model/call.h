@@ -38,9 +38,6 @@ extern const struct sf_call sf_bare_value;
 /* A copy with its stages and their strings, for free(). NULL: out of memory. */
 struct sf_call *sf_call_copy(const struct sf_call *call);
 
-/* The size of such a copy. */
-size_t sf_call_bytes(const struct sf_call *call);
-
 /* The result of the stages from `reader` on, which reads `text` and gives a number. It has the kind SF_NUMBER_NONE if
  * there is none. Only `reads_clock` needs the last two arguments: with `is_fresh`, each age is 0. */
 struct sf_number sf_call_number(const struct sf_call *call, const struct sf_stage *reader,
