@@ -7,6 +7,7 @@ It fails only if verdicts differ; budget.py has the limits, in instructions.
 """
 
 import argparse
+import json
 import os
 import shutil
 import subprocess
@@ -63,6 +64,11 @@ def sparkplug(n: int, is_double: bool) -> Load:
     return Load(make, ['.metrics.M3>90'], make(Random(1), is_birth=True), readers=())
 
 
+def in_string(make: Callable[[Random], bytes]) -> Callable[[Random], bytes]:
+    """As a container's log driver wraps a line."""
+    return lambda r: json.dumps({'log': make(r).decode() + '\n', 'stream': 'stdout'}).encode()
+
+
 PATH = ['.load>90']
 ANY = ['.readings[*].v>99.93']
 ENGINES = ('engine', 'old engine')
@@ -98,6 +104,14 @@ LOADS = {
     '50-numeric': Load(partial(batch, has_numeric_keys=True), selectors(''), readers=ENGINES),
     'text-on-numbers': Load(partial(batch, digits=17), ['.readings[v:none].n=x'], readers=ENGINES),
     '50-in-object': Load(partial(batch, is_object=True), selectors(), readers=ENGINES),
+    'any-member': Load(partial(batch, is_object=True), ['.readings[].v>99.93'], readers=['engine']),
+    'any-member-x10': Load(partial(batch, n=1500, is_object=True), ['.readings[].v>99.93'], readers=['engine']),
+    'line-in-string': Load(in_string(zigbee), ['.log[json].battery>90'], readers=['engine']),
+    'in-string': Load(in_string(batch), ['.log[json].load>90'], readers=['engine']),
+    'in-string-x10': Load(in_string(partial(batch, n=1500)), ['.log[json].load>90'], readers=['engine']),
+    '50-in-string': Load(
+        in_string(batch), [f'.log[json].readings[{3 * i}].v>99' for i in range(50)], readers=['engine']
+    ),
     'get-10': Load(batch, ['get:' + ','.join(f'.readings[n:sensor-{15 * i}].v' for i in range(10))], readers=()),
     'floats': sparkplug(100, is_double=False),
     'doubles': sparkplug(100, is_double=True),

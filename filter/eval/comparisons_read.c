@@ -263,15 +263,10 @@ static enum result read_any(const struct sf_delivery *delivery,
                     is_partial);
 }
 
+/* Any comparison but an ANY. */
 __attribute__((always_inline)) static inline enum result
-read_one(const struct sf_delivery *delivery, const struct sf_comparison *comparison,
-         struct sf_message *message, bool is_partial) {
-    if (!sf_message_is_bound(message)) {
-        return sf_message_verdict(message) == SF_UNKNOWN ? RESULT_NONE : RESULT_FALSE;
-    }
-    if (comparison->is_any) {
-        return read_any(delivery, comparison, message, is_partial);
-    }
+read_test(const struct sf_delivery *delivery, const struct sf_comparison *comparison,
+          struct sf_message *message, bool is_partial) {
     const enum sf_truth truth = sf_run_fast(comparison->program->code, message);
     if (truth == SF_UNKNOWN) {
         const unsigned found = find_in_fields(comparison, message, comparison->outweighs);
@@ -292,6 +287,31 @@ read_one(const struct sf_delivery *delivery, const struct sf_comparison *compari
         (found & comparison->kept_for & FOUND_NO_READING) != 0 || lacks_one_side(comparison, found);
     return lacks_reading ? read_gap(delivery, comparison, message, found, is_partial)
                          : RESULT_FALSE;
+}
+
+/* A string that is not JSON is missing, but shows no recovery: [INFO] started says nothing about .log[json].error. */
+static enum result read_other(const struct sf_delivery *delivery,
+                              const struct sf_comparison *comparison, struct sf_message *message,
+                              bool is_partial) {
+    const enum result result = comparison->is_any
+                                   ? read_any(delivery, comparison, message, is_partial)
+                                   : read_test(delivery, comparison, message, is_partial);
+    for (uint32_t i = 0; i < comparison->n_slots && result != RESULT_TRUE; i++) {
+        if (sf_elements_lack_inner(message, comparison->slots[i])) {
+            return RESULT_NONE;
+        }
+    }
+    return result;
+}
+
+__attribute__((always_inline)) static inline enum result
+read_one(const struct sf_delivery *delivery, const struct sf_comparison *comparison,
+         struct sf_message *message, bool is_partial) {
+    if (!sf_message_is_bound(message)) {
+        return sf_message_verdict(message) == SF_UNKNOWN ? RESULT_NONE : RESULT_FALSE;
+    }
+    return comparison->is_plain ? read_test(delivery, comparison, message, is_partial)
+                                : read_other(delivery, comparison, message, is_partial);
 }
 
 enum result sf_comparison_read(const struct sf_delivery *delivery,

@@ -110,7 +110,7 @@ def mixed_messages(expression):
         for path in paths:
             is_truth = value and re.search(re.escape(path) + ' ?= ?(true|false)', expression, re.I)
             content = value and selected.get(path, value > NUMBER if is_truth else value)
-            document = put(document, path.removeprefix('$payload'), content)
+            document = put(document, path.removeprefix('$payload').replace('[json]', '').replace('[]', '[*]'), content)
         return document or value, dict.fromkeys(properties, str(value or NUMBER))
 
     return (OTHER_KINDS + [message(None), message(NUMBER), message(NUMBER + 1)]) * 25

@@ -39,6 +39,10 @@ static const struct {
 /* ---- paths ----------------------------------------------------------------------------------- */
 
 static void put_index(struct generator *g) {
+    if (gen_chance(g, 20)) {
+        gen_put(g, "[]");
+        return;
+    }
     bool is_any = gen_chance(g, 40);
     bool is_from_end = !is_any && gen_chance(g, 30);
     gen_put(g, is_from_end ? "[-" : "[");
@@ -108,11 +112,22 @@ static void put_selector(struct generator *g, bool is_sql) {
 const char *gen_element(struct generator *g) {
     static const char *const paths[] = {".a[*]",    ".b[*]",   "[*]",        ".a[*][*]",
                                         "[*].b[*]", ".a.b[*]", ".a[*].a[*]", "[*][a:5].b[*]"};
+    static const char *const of_members[] = {".a[]",  ".b[]",    "$payload[]",
+                                             "[][*]", ".a[*][]", "[].b[]"};
+    static const char *const in_strings[] = {".a[json][*]", ".b[json][]", "[json].a[*]",
+                                             ".a[json].b[json][*]"};
+    if (gen_chance(g, 10)) {
+        return in_strings[gen_pick(g, COUNT(in_strings))];
+    }
+    if (gen_chance(g, 25)) {
+        return of_members[gen_pick(g, COUNT(of_members))];
+    }
     return paths[gen_pick(g, gen_chance(g, 70) ? 2 : COUNT(paths))];
 }
 
 const char *gen_member(struct generator *g) {
-    static const char *const members[] = {".a", ".b", "", ".c", "[0]", ".b.a", "[a:5].b"};
+    static const char *const members[] = {".a",   ".b",      "",       ".c",       "[0]",
+                                          ".b.a", "[a:5].b", "[json]", "[json].b", ".b[json].a"};
     return members[gen_pick(g, gen_chance(g, 80) ? 3 : COUNT(members))];
 }
 
@@ -127,7 +142,12 @@ void gen_path(struct generator *g, bool is_sql) {
     bool has_prefix = n == 0 || gen_spell_chance(g, 20);
     gen_put(g, has_prefix ? "$" : "");
     gen_put(g, n == 0 || (has_prefix && gen_spell_chance(g, 50)) ? "payload" : "");
+    const bool has_inner = n > 0 && gen_chance(g, 20);
     for (size_t i = 0; i < n; i++) {
+        if (has_inner && gen_chance(g, i == 0 ? 25 : 70)) {
+            gen_put(g, "[json]");
+            has_prefix = true; /* as far as the next name is concerned */
+        }
         if (gen_chance(g, 15)) {
             put_index(g);
             continue;
@@ -138,6 +158,7 @@ void gen_path(struct generator *g, bool is_sql) {
         gen_put(g, ".");
         put_name(g, is_sql, is_sql && i == 0 && !has_prefix);
     }
+    gen_put(g, has_inner && gen_chance(g, 40) ? "[json]" : "");
 }
 
 /* ---- payloads -------------------------------------------------------------------------------- */
@@ -192,13 +213,26 @@ static void add_labelled(struct writer *writer, size_t depth) {
     add(writer, n > 1 ? "]" : "");
 }
 
+/* A string that holds a value, or sometimes only a part of one. */
+static void add_value_in_string(struct writer *writer, size_t depth) {
+    char text[GENERATOR_MAX_PAYLOAD + 1];
+    struct writer inner = {.state = writer->state, .text = text};
+    add(&inner, pick(writer, 10) == 0 ? "\xEF\xBB\xBF " : "");
+    add_value(&inner, depth);
+    add(&inner, pick(writer, 4) == 0 ? "\r\n" : "");
+    text[pick(writer, 8) == 0 ? pick(writer, inner.bytes + 1) : inner.bytes] = '\0';
+    add_string(writer, text);
+}
+
 static void add_value(struct writer *writer, size_t depth) {
     static const char *const words[] = {"true",      "false", "null", "nan",
                                         "-Infinity", "+INF",  "ovf",  "\"5 \xB0\""};
     static const char *const identifiers[] = {"18446744073709551614", "18446744073709551615",
                                               "-18446744073709551615", "\"18446744073709551614\""};
     size_t kind = pick(writer, depth < 3 ? 10 : 5);
-    if (kind >= 8) {
+    if (depth < 3 && pick(writer, 10) == 0) {
+        add_value_in_string(writer, depth);
+    } else if (kind >= 8) {
         add_labelled(writer, depth);
     } else if (kind < 2) {
         add(writer, numbers[pick(writer, pick(writer, 2) == 0 ? 6 : COUNT(numbers))]);

@@ -152,13 +152,43 @@ static enum ref_op kv_op(char first, bool or_equal) {
     return or_equal ? REF_OP_KV_GE : REF_OP_KV_GT;
 }
 
+bool ref_is_same_step(const struct ref_step *a, const struct ref_step *b) {
+    return a->is_any == b->is_any && a->is_index == b->is_index && a->index == b->index &&
+           a->is_from_end == b->is_from_end && a->reads_members == b->reads_members &&
+           a->is_inner == b->is_inner && ref_equal(a->name, b->name) &&
+           ref_equal(a->value, b->value);
+}
+
+/* [json] is a search, unless an earlier path has the same steps up to it. It is the last step so far. */
+static void count_inner(struct ref_filter *filter, const struct ref_step *first,
+                        const struct ref_step *inner) {
+    for (size_t i = 0; i < filter->n_opened; i++) {
+        const struct ref_step *a = first;
+        const struct ref_step *b = filter->opened[i][0];
+        for (; a != inner && b != filter->opened[i][1] && ref_is_same_step(a, b); a = a->next) {
+            b = b->next;
+        }
+        if (a == inner && b == filter->opened[i][1]) {
+            return;
+        }
+    }
+    if (++filter->n_searches > SF_MAX_SEARCHES) {
+        filter->codes |= REF_CODE(SF_E_LIMIT);
+        return;
+    }
+    filter->opened[filter->n_opened][0] = first;
+    filter->opened[filter->n_opened++][1] = inner;
+}
+
 void ref_add_step(struct ref_filter *filter, struct ref_node *node, struct ref_step step) {
     struct ref_step **link = &node->steps;
     size_t n = 1;
+    size_t n_inner = step.is_inner;
     for (; *link != NULL; n++) {
+        n_inner += (*link)->is_inner;
         link = &(*link)->next;
     }
-    if (n > 32) {
+    if (n > 32 || n_inner > 2 || (filter->is_rule && (step.reads_members || step.is_inner))) {
         filter->codes |= REF_CODE(SF_E_NAME);
     }
     if (step.is_from_end && step.index == 0) {
@@ -169,6 +199,9 @@ void ref_add_step(struct ref_filter *filter, struct ref_node *node, struct ref_s
     }
     *link = ref_allocate(filter, sizeof step);
     **link = step;
+    if (step.is_inner) {
+        count_inner(filter, node->steps, *link);
+    }
 }
 
 bool ref_has_list(const struct ref_node *node) {
@@ -200,6 +233,10 @@ static void parse_step(struct ref_filter *filter, struct ref_node *node, struct 
     if (step.is_index && colon != NULL && *last == ']') {
         step.name = parse_side(filter, inside.text, colon, "'\"-0123456789");
         step.value = parse_side(filter, colon + 1, last, "'\"");
+    } else if (ref_equal(text, (struct ref_text){"[json]", 6})) {
+        step.is_inner = true;
+    } else if (ref_equal(text, (struct ref_text){"[]", 2})) {
+        step.is_any = step.reads_members = true;
     } else if (step.is_index) {
         step.is_from_end = fine && inside.text[0] == '-';
         if (step.is_from_end) {

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An alarm with [json] or [] judges the member that it compares. A string that is not JSON shows no recovery."""
+
+from json import dumps
+
+import pytest
+from incidents import Site
+
+OTHER_LINES = ['[INFO] started', 'started', '{"level":"in', '', '42', 'unavailable']
+
+# Each condition, the payload for a string, and the JSON of a fault and of a healthy report.
+IN_FIELD, IN_LIST = (lambda text: {'log': text}), (lambda text: {'r': [{'id': 7, 'log': text}]})
+ERROR, INFO = {'level': 'error'}, {'level': 'info'}
+ALARMS = [
+    ('.log[json].level=error', IN_FIELD, ERROR, INFO),
+    ("sql:LOWER(.log[json].level) = 'error'", IN_FIELD, ERROR, INFO),
+    ('sql:.log[json].err IS NOT NULL', IN_FIELD, {'err': 1, 't': 1}, {'t': 1}),
+    ('sql:EXISTS(.log[json].err)', IN_FIELD, {'err': 1, 't': 1}, {'t': 1}),
+    ('.log[json].errors[*]=jam', IN_FIELD, {'errors': ['jam']}, {'errors': []}),
+    ('.log[json][*]=jam', IN_FIELD, ['jam'], []),
+    ('.r[*].log[json].level=error', IN_LIST, ERROR, INFO),
+    ('sql:.r[id:7].log[json].err IS NOT NULL', IN_LIST, {'err': 1, 't': 1}, {'t': 1}),
+    ('sql:ANY(.r[*].log[json].err IS NOT NULL)', IN_LIST, {'err': 1, 't': 1}, {'t': 1}),
+    ('$payload[json].level=error', dumps, ERROR, INFO),
+]
+
+
+@pytest.mark.parametrize('selector', ['', 'where:$payload_bytes>0&'])
+@pytest.mark.parametrize('condition, wrap, fault, healthy', ALARMS, ids=[row[0] for row in ALARMS])
+def test_other_lines_cancel_no_wait_and_resolve_nothing(condition, wrap, fault, healthy, selector):
+    site = Site(f't/1?becomes:5s&resolve&{selector}{condition}')
+    others = [wrap(line) for line in OTHER_LINES]
+    site.say(wrap(dumps(fault)), *others)
+    assert site.hear(after_s=6) == ['firing A']
+    site.say(*others, wrap(dumps(fault)))
+    assert site.hear(after_s=6) == []
+    site.say(wrap(dumps(healthy)))
+    assert site.hear() == ['recovered A']
+    site.say(wrap(dumps(fault)))
+    assert site.hear(after_s=6) == ['firing B']
+
+
+@pytest.mark.parametrize('condition, wrap', [('.s[]=fault', lambda value: value), ('.s[json].p=fault', dumps)])
+@pytest.mark.parametrize('instead', ['unavailable', {'error': 'timeout'}])
+def test_no_reading_in_the_member_resolves_nothing(condition, wrap, instead):
+    site = Site(f't/1?becomes&resolve&{condition}')
+    site.say({'s': wrap({'p': 'fault'})}, {'s': wrap({'p': instead})})
+    assert site.hear() == ['firing A']
+    site.say({'s': wrap({'p': 'ok'})})
+    assert site.hear() == ['recovered A']
+
+
+def test_where_reads_inside_a_string():
+    site = Site('t/1?becomes&resolve&where:.m[json].kind=temp&.m[json].v>30')
+    site.say({'m': dumps({'kind': 'temp', 'v': 35})}, {'m': dumps({'kind': 'battery', 'v': 20})})
+    assert site.hear() == ['firing A']
+    site.say({'m': dumps({'kind': 'temp', 'v': 20})})
+    assert site.hear() == ['recovered A']
