@@ -209,3 +209,34 @@ def test_a_cooldown_says_when_it_ends() -> None:
     open_house([('hall', '{"motion":1}'), ('hall', '{"motion":2}')])
     try_filter('hall', 'cooldown:1h')
     browser.wait(r'/during a cooldown, which ends 3\d\d\d seconds after this message/.test($("reason").innerText)')
+
+
+def test_a_string_with_json_unfolds_and_offers_only_what_works_there() -> None:
+    def line(level: str, ms: int) -> tuple[str, str]:
+        return 'logs', json.dumps({'log': json.dumps({'level': level, 'calls': [{'ms': ms}]}) + '\n', 'host': 'a'})
+
+    slow, quick, failed = line('info', 900), line('info', 5), line('error', 7)
+    plain = 'logs', '{"log":"[INFO] started"}'
+    open_house([plain, slow])
+    user = Mouse()
+    user.value('logs', 'ms: 900')
+    says('#menu-title', '.log[json].calls[0].ms')
+    items = browser.run(
+        'return [...document.querySelectorAll("#more-choices form")].map((form) => form.dataset.choice)'
+    )
+    assert items == ['changed', 'get']
+    user.click('[name=relation][value=">"]')
+    user.click('[name=element][value=any]')
+    user.type('#threshold', '500')
+    user.choose('condition')
+    assert user.copy() == 'logs?.log[json].calls[*].ms>500'
+    says('#payload [aria-haspopup][data-read=true]', 'ms: 900')
+    check_accessibility()
+    check_steps(start(), user.copy(), [([quick, plain, slow], 0, [slow])])
+
+    user.new_filter()
+    user.value('logs', 'level: "info"')
+    user.choose('changed')
+    check_steps(start(), user.copy(), [([slow, quick, plain, failed], 0, [slow, failed])])
+    user.row('#payload', 'ms: 900')
+    browser.find('[data-choice=where]')

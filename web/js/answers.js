@@ -78,14 +78,15 @@ function proposalOf(menu, item, boxes, shown, answer) {
 /* ---- what could never be true ---- */
 
 /**
- * The fields of a filter's simple conditions, but no elements of lists: these have several names.
+ * The fields of a filter's simple conditions, but no elements of lists, and none behind [] or [json]: these have
+ * several names.
  * @param {string} filter
  */
 function comparedNames(filter) {
     const {conditions, dialect} = partsOf(filter);
     return conditions
         .flatMap((condition) => comparisonIn(condition, dialect)?.name ?? [])
-        .filter((name) => /^([.[]|\$payload$)/.test(name) && !/\[[-*\d]/.test(name));
+        .filter((name) => /^([.[]|\$payload$)/.test(name) && !/\[([-*\d\]]|json])/.test(name));
 }
 
 /**

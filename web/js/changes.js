@@ -50,7 +50,8 @@ function changesUpTo(message, depth = MAX_EARLIER) {
 }
 
 /**
- * The fields of a message: first those that a filter reads, then those that change. Times and noise come last.
+ * The fields of a message: first those that a filter reads, then those that change. Times, noise and strings
+ * that hold JSON come last.
  * @param {Message} message
  * @param {string} filter
  * @param {Field[]} [unsorted]
@@ -60,7 +61,7 @@ function fieldsFor(message, filter, unsorted = fieldsOf(message)) {
     const changes = changesUpTo(message);
     const fields = unsorted.map((field) => {
         const use = reading(field);
-        const isLast = use == 'ignored' || isTimestamp(field) || NOISE.test(field.name);
+        const isLast = use == 'ignored' || field.holdsJson || isTimestamp(field) || NOISE.test(field.name);
         const interest = isLast ? -1 : (changes.get(field.path) ?? 0);
         return {...field, isRead: use == 'itself', isIgnored: use == 'ignored', interest};
     });

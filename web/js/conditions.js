@@ -187,7 +187,7 @@ function endOfAlarm({options, conditions, dialect}) {
     const {name = '', relation = '', value} = comparisonIn(conditions[0] ?? '', dialect) ?? {};
     const end = Number(value) + (relation[0] == '<' ? distance : -distance);
     const isAlarm = options.some((option) => option.startsWith('becomes'));
-    return isAlarm && isThreshold(relation) && !name.includes('[*]') && isFinite(end) ? rounded(end) : '';
+    return isAlarm && isThreshold(relation) && !/\[\*?]/.test(name) && isFinite(end) ? rounded(end) : '';
 }
 
 /** @param {string} selector */
@@ -267,7 +267,7 @@ function readingOf(filter) {
     const joinsBefore = new RegExp(`[${inName}.\\]=]$`, 'u');
     const joinsAfter = new RegExp(`^[${inName}.[]`, 'u');
     return ({path}) => {
-        const spellings = [path, path.replace(/\[[^\]]*]/g, '[*]')].map(looseSpelling).filter(Boolean);
+        const spellings = [path, withAnyElement(path)].map(looseSpelling).filter(Boolean);
         const rests = spellings.flatMap((spelling) =>
             text.split(spelling).filter((_, i, around) => i > 0 && !joinsBefore.test(around[i - 1])),
         );

@@ -57,7 +57,14 @@ function hasReadings(path, message) {
  * @param {Message} message
  */
 function isMeasurement(field, message) {
-    if (field.json === undefined || !hasKey(field) || isIdentifier(field) || DANGER.test(field.path)) return false;
+    if (
+        field.json === undefined ||
+        isInString(field) ||
+        !hasKey(field) ||
+        isIdentifier(field) ||
+        DANGER.test(field.path)
+    )
+        return false;
     return isTimestamp(field) || hasReadings(field.path, message);
 }
 

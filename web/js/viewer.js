@@ -72,8 +72,11 @@ function showTree(id, fields, message, filter) {
         const isRead = reading(field);
         const isOpenAtFirst = depth < 0 || isRead == 'inside' || rows.length + size <= OPEN_ROWS;
         const nShown = memberRows.get(field.path) ?? (isOpenAtFirst ? PAGE_MEMBERS : 0);
-        if (size == 0)
-            return void rows.push(valueRow(field, depth, isRead, changed, filter === undefined ? undefined : message));
+        if (size == 0) {
+            rows.push(valueRow(field, depth, isRead, changed, filter === undefined ? undefined : message));
+            const inner = innerOf(field);
+            return void (inner && add(inner, depth + 1));
+        }
         if (depth >= 0) {
             const cells = [nameCell(field), make('span.soft', nShown ? '' : previewOf(field))];
             const attributes = {
