@@ -20,7 +20,7 @@ enum rule_objection {
     RULE_OBJECTION_REPEAT,      /* the message repeats a field of the payload, or for `write` a User Property */
     RULE_OBJECTION_HISTORY,     /* `read` reads a metric that has a historical value (rule_history.h) */
     RULE_OBJECTION_SHAPE,       /* the part takes a field for missing, but the payload has another shape */
-    RULE_OBJECTION_ARRAY,       /* an array in the payload may hide a value from the part */
+    RULE_OBJECTION_ARRAY,       /* an array or object in the payload may hide a value from the part */
     RULE_OBJECTION_ELEMENT,     /* an array in a User Property may hide a value from the part, or its elements fail */
 };
 

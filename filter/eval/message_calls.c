@@ -174,7 +174,7 @@ __attribute__((noinline)) void sf_message_calculate(struct sf_message *message, 
     if (!reserve_for(message, call, value->bytes)) {
         return;
     }
-    const struct sf_call_text at =
+    struct sf_call_text at =
         run_text_stages(message, slot, call, sf_message_text(message, call->argument));
     if (at.stage == NULL && at.letters != 0) {
         /* A part of a container's text is only a text. */
@@ -189,6 +189,10 @@ __attribute__((noinline)) void sf_message_calculate(struct sf_message *message, 
     }
     if (sf_call_lacks_part(at)) {
         return;
+    }
+    if ((value->state & SF_VALUE_CONTAINER) != 0 && !sf_value_is_filled(value) &&
+        reader->counts_characters && !call->takes_part) {
+        at.text.bytes = 0;
     }
     const struct sf_number number = run_number_stages(message, slot, call, at);
     if (number.kind != SF_NUMBER_NONE) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/eval/rule_arrays.h"
 
+#include "filter/eval/decoded.h"
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 #include "filter/eval/property_arrays.h"
@@ -12,12 +13,21 @@
 /* A path or a User Property that an instruction reads, directly or through a function. */
 struct use {
     uint32_t slot;
-    bool accepts_array; /* at the end of the path */
+    bool accepts_array;              /* at the end of the path; then it accepts an object too */
+    const struct sf_instruction *by; /* NULL: the array is the list of a [*] */
 };
 
-static bool accepts_array(const struct sf_instruction *ip) {
+static bool tests_presence(const struct sf_instruction *ip) {
     return ip->opcode == SF_OP_IS_PRESENT || ip->opcode == SF_OP_IS_FOUND ||
-           ip->opcode == SF_OP_EXISTS ||
+           ip->opcode == SF_OP_EXISTS;
+}
+
+static bool is_search(const struct sf_instruction *ip) {
+    return ip != NULL && ip->opcode == SF_OP_TEXT && sf_operators[ip->op].is_search;
+}
+
+static bool accepts_array(const struct sf_instruction *ip) {
+    return tests_presence(ip) ||
            (ip->opcode == SF_OP_TEXT && strcmp(sf_operators[ip->op].word, "CONTAINS") == 0) ||
            (ip->opcode == SF_OP_EQUAL && ip->bytes == 2 && ip->word == sf_text_word("[]", 2));
 }
@@ -30,7 +40,7 @@ static bool reads_all_values(const struct sf_instruction *ip) {
 static size_t find_use(const struct sf_fields *fields, const struct sf_instruction *ip,
                        uint32_t slot, struct use *use_out) {
     struct sf_field field = sf_fields_at(fields, slot);
-    *use_out = (struct use){slot, accepts_array(ip)};
+    *use_out = (struct use){slot, accepts_array(ip), ip};
     if (field.source == SF_SOURCE_FUNCTION) {
         /* A part of an array's text says nothing about the other elements, not even to CONTAINS. */
         use_out->accepts_array = field.call->stages->function->counts_characters ||
@@ -55,26 +65,79 @@ static size_t find_uses(const struct sf_fields *fields, const struct sf_instruct
 
 /* ---- what the message has there -------------------------------------------------------------------------------- */
 
-static bool is_filled_array(const struct sf_value *value) {
-    return sf_value_is_filled(value) && sf_value_begins_like_array(value);
+static bool begins_like_object(uint64_t word) {
+    return *(const char *)&word == '{';
+}
+
+static bool is_object(struct sf_message *message, uint32_t slot) {
+    const struct sf_value *value = sf_message_value(message, slot, 0);
+    return (value->state & SF_VALUE_CONTAINER) != 0 && begins_like_object(value->word);
+}
+
+/* Whether all values of an IN are like '{}' and '[]'. */
+static bool lists_containers(const struct sf_instruction *ip) {
+    const struct sf_set_text *texts = sf_instruction_data(ip);
+    uint32_t i = 0;
+    while (i < ip->n_texts &&
+           (begins_like_object(texts[i].word) || texts[i].word == sf_text_word("[]", 2))) {
+        i++;
+    }
+    return i == ip->n_texts && ip->n_numbers == 0;
+}
+
+/* Whether a condition compares an object with another one, or with a string that begins like one. */
+static bool compares_objects(const struct sf_instruction *ip, struct sf_message *message) {
+    const enum sf_operands operands = sf_operands_of(ip->opcode);
+    if (!sf_operands_have_field(operands) || !is_object(message, ip->slot)) {
+        return false;
+    }
+    if (operands == SF_OPERANDS_FIELD_FIELD) {
+        return is_object(message, ip->other_slot);
+    }
+    if (operands == SF_OPERANDS_FIELD_WORD || operands == SF_OPERANDS_FIELD_TEXT) {
+        return begins_like_object(ip->word);
+    }
+    return ip->opcode == SF_OP_TEXT ? sf_text_starts_with(sf_instruction_text(ip), "{")
+                                    : operands == SF_OPERANDS_FIELD_SET && lists_containers(ip);
+}
+
+/* Whether a search misses its pattern in the JSON of values[at] only because of escapes. */
+static bool is_escaped(const struct sf_instruction *ip, struct sf_message *message, uint32_t at) {
+    return is_search(ip) && (sf_message_value(message, at, 0)->state & SF_VALUE_ABSENT) == 0 &&
+           sf_decoded_search(ip, message, at) != SF_FALSE &&
+           !sf_operators[ip->op].test(sf_message_text(message, at), sf_instruction_text(ip));
+}
+
+/* For a container that is not empty, at the end of a path or in a User Property. */
+static bool does_container_hide(struct sf_message *message, struct use use) {
+    if (use.by == NULL) {
+        return false;
+    }
+    return !(use.accepts_array || compares_objects(use.by, message)) ||
+           is_escaped(use.by, message, use.by->slot);
+}
+
+static bool is_property_hidden(struct sf_message *message, struct use use) {
+    if (!message->reads_elements || (use.accepts_array && !is_search(use.by))) {
+        return false;
+    }
+    const struct sf_array array = sf_array_read(message, use.slot);
+    return array.is_too_deep || array.state == SF_ARRAY_UNREADABLE ||
+           (array.n > 0 && does_container_hide(message, use));
 }
 
 /* Whether the present value is hidden. For a path with [*], that is the value of the present element. */
 static bool is_hidden(struct sf_message *message, struct use use) {
     const struct sf_fields *fields = &message->schema->fields;
     if (sf_fields_source(fields, use.slot) == SF_SOURCE_PROPERTY) {
-        if (!message->reads_elements || use.accepts_array) {
-            return false;
-        }
-        const struct sf_array array = sf_array_read(message, use.slot);
-        return array.n > 0 || array.state == SF_ARRAY_UNREADABLE;
+        return is_property_hidden(message, use);
     }
     const struct sf_value *value = sf_message_value(message, use.slot, 0);
     if (!sf_message_has_json(message)) {
         return false;
     }
     if ((value->state & SF_VALUE_ABSENT) == 0) {
-        return !use.accepts_array && is_filled_array(value);
+        return sf_value_is_filled(value) && does_container_hide(message, use);
     }
     return sf_fields_source(fields, use.slot) == SF_SOURCE_ELEMENTS
                ? sf_element_is_hidden(value)
@@ -87,17 +150,20 @@ bool sf_list_is_hidden(struct sf_message *message, uint32_t slot) {
     const uint32_t list = sf_fields_argument(fields, slot);
     const struct sf_field field = sf_fields_at(fields, list);
     return sf_elements_read(message, slot)->hides_list ||
-           (sf_field_is_path(&field) && is_hidden(message, (struct use){list, true}));
+           (sf_field_is_path(&field) && is_hidden(message, (struct use){.slot = list}));
 }
 
-/* Whether any value of a path is hidden. */
+/* Whether any value of a path may be hidden. */
 static bool has_hidden(struct sf_message *message, struct use use) {
     if (sf_fields_source(&message->schema->fields, use.slot) != SF_SOURCE_ELEMENTS) {
         return is_hidden(message, use);
     }
     const struct sf_elements *list = sf_elements_read(message, use.slot);
-    for (uint32_t i = 0; i < list->n && !use.accepts_array; i++) {
-        if (is_filled_array(&list->values[i])) {
+    for (uint32_t i = 0; i < list->n && (!use.accepts_array || is_search(use.by)); i++) {
+        const struct sf_value *value = &list->values[i];
+        if (sf_value_is_filled(value) &&
+            (!use.accepts_array ||
+             sf_text_has((struct sf_text){list->texts[i], value->bytes}, '\\'))) {
             return true;
         }
     }
@@ -176,13 +242,17 @@ bool sf_meets_property_array(const struct sf_instruction *ip, struct sf_message 
            sf_property_may_have_array(message, ip->slot);
 }
 
-bool sf_meets_nested_array(const struct sf_instruction *ip, struct sf_message *message) {
+bool sf_meets_hidden_element(const struct sf_instruction *ip, struct sf_message *message) {
     uint32_t places[SF_MAX_PROPERTIES];
-    size_t n = accepts_array(ip) ? 0 : sf_message_find_values(message, ip->slot, places);
-    while (n > 0 && !sf_array_read(message, places[n - 1]).is_nested) {
-        n--;
+    for (size_t n = tests_presence(ip) ? 0 : sf_message_find_values(message, ip->slot, places);
+         n > 0; n--) {
+        const struct sf_array array = sf_array_read(message, places[n - 1]);
+        if (array.is_too_deep || (array.is_nested && !accepts_array(ip)) ||
+            (array.n > 0 && is_escaped(ip, message, places[n - 1]))) {
+            return true;
+        }
     }
-    return n > 0;
+    return false;
 }
 
 bool sf_rule_meets_property_array(const struct sf_rule_inputs *inputs, struct sf_message *message) {

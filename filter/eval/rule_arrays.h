@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Arrays that may hide a value from a rule.
+ * Arrays and objects that may hide a value from a rule.
  *
- * A subscriber may take {"level":["secret"]} for {"level":"secret"}, and {"user":[{"secret":1}]} for
- * {"user":{"secret":1}}. So a rule that is true runs a second time, in which a condition is *hidden* if its path meets
- * an array in place of an object, a string or a number. An empty array hides nothing. At the end of a path, CONTAINS,
- * LENGTH, a comparison with '[]' and a test for presence accept an array.
+ * A subscriber may take {"level":["secret"]} or {"level":{"name":"secret"}} for {"level":"secret"}, and
+ * {"user":[{"secret":1}]} for {"user":{"secret":1}}. So a rule that is true runs a second time, in which a condition is
+ * *hidden* if its path meets an array in place of an object, or either of them in place of a string or a number. An empty
+ * one hides nothing. At the end of a path, CONTAINS, LENGTH, a comparison with '[]' and a test for presence accept both.
+ * An object may also be compared with another, or with a string that begins with a brace. A search is hidden if only
+ * the decoded text has its pattern.
  *
  * The same holds for a JSON array in a User Property, in the run with message->reads_elements.
  *
@@ -37,7 +39,7 @@ bool sf_list_is_hidden(struct sf_message *message, uint32_t slot);
 /* Whether a condition is on name[*], and a value of that User Property may be a JSON array. */
 bool sf_meets_property_array(const struct sf_instruction *ip, struct sf_message *message);
 
-/* For such a condition: whether an element of those arrays is hidden, because it is an array too. */
-bool sf_meets_nested_array(const struct sf_instruction *ip, struct sf_message *message);
+/* For such a condition: whether an element of those arrays is hidden. */
+bool sf_meets_hidden_element(const struct sf_instruction *ip, struct sf_message *message);
 
 #endif
