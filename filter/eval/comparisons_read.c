@@ -109,6 +109,14 @@ static unsigned find_in_part(const struct sf_comparison *comparison, struct sf_m
                                                                  : FOUND_NOTHING | FOUND_OTHER_FORM;
 }
 
+static unsigned classify_element(const struct sf_comparison *comparison,
+                                 const struct sf_value *value, struct sf_text text,
+                                 bool is_number) {
+    return sf_value_is_filled(value) && comparison->wants_scalar && !comparison->is_about_all
+               ? FOUND_TEXT | FOUND_OTHER_FORM
+               : classify(text, is_number);
+}
+
 /* A path with [*] is missing if no element has it. A number, true or false in place of its list counts as a word. */
 static unsigned find_in_elements(const struct sf_comparison *comparison, struct sf_message *message,
                                  uint32_t slot, uint32_t part_slot) {
@@ -129,16 +137,18 @@ static unsigned find_in_elements(const struct sf_comparison *comparison, struct 
         if ((value->state & SF_VALUE_UNCONVERTED) != 0) {
             sf_value_set_number(value, sf_number_parse(text));
         }
-        const unsigned whole = classify(text, (value->state & SF_VALUE_NOT_NUMBER) == 0);
-        found |= part_slot == 0 ? whole
-                                : find_in_part(comparison, message, part_slot, text,
-                                               sf_value_is_filled(value), whole);
+        const bool is_number = (value->state & SF_VALUE_NOT_NUMBER) == 0;
+        found |= part_slot == 0
+                     ? classify_element(comparison, value, text, is_number)
+                     : find_in_part(comparison, message, part_slot, text, sf_value_is_filled(value),
+                                    classify(text, is_number));
     }
     return found == 0 || list->is_cut ? FOUND_NOTHING : found;
 }
 
 /* What a value of a User Property contains. A JSON array stands for its elements. */
-static unsigned find_in_value(struct sf_message *message, uint32_t at) {
+static unsigned find_in_value(const struct sf_comparison *comparison, struct sf_message *message,
+                              uint32_t at) {
     const struct sf_array array = sf_array_read(message, at);
     if (array.state == SF_ARRAY_NONE) {
         return classify(sf_message_text(message, at),
@@ -150,12 +160,13 @@ static unsigned find_in_value(struct sf_message *message, uint32_t at) {
     unsigned found = 0;
     for (uint32_t i = 0; i < array.n; i++) {
         const struct sf_text text = {array.texts[i], array.values[i].bytes};
-        found |= classify(text, sf_text_is_number(text));
+        found |= classify_element(comparison, &array.values[i], text, sf_text_is_number(text));
     }
     return found;
 }
 
-static unsigned find_in_values(struct sf_message *message, uint32_t slot) {
+static unsigned find_in_values(const struct sf_comparison *comparison, struct sf_message *message,
+                               uint32_t slot) {
     if ((message->values[slot].state & SF_VALUE_ABSENT) != 0) {
         return find_in_field(message, slot);
     }
@@ -163,13 +174,16 @@ static unsigned find_in_values(struct sf_message *message, uint32_t slot) {
     const size_t n = sf_message_find_values(message, slot, places);
     unsigned found = 0;
     for (size_t i = 0; i < n; i++) {
-        found |= find_in_value(message, places[i]);
+        found |= find_in_value(comparison, message, places[i]);
     }
     return found;
 }
 
-/* For a field without [*] that has a value. As $payload, [OK] may be meant as a text. */
-static bool is_container(struct sf_message *message, uint32_t slot) {
+bool sf_has_container(struct sf_message *message, uint32_t slot) {
+    if (sf_fields_source(&message->schema->fields, slot) ==
+        SF_SOURCE_FUNCTION) { /* kv's bare value of $payload */
+        slot = sf_fields_argument(&message->schema->fields, slot);
+    }
     if (slot < SF_N_ATTRIBUTES || slot != message->schema->fields.payload_slot) {
         return sf_value_is_filled(sf_message_value(message, slot, 0));
     }
@@ -183,7 +197,7 @@ unsigned sf_comparison_find(const struct sf_comparison *comparison, struct sf_me
     const uint32_t part_slot =
         comparison->has_parts ? comparison->slots[comparison->n_slots + i] : 0;
     if (comparison->has_all_values) {
-        return find_in_values(message, slot);
+        return find_in_values(comparison, message, slot);
     }
     if (sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS) {
         return find_in_elements(comparison, message, slot, part_slot);
@@ -193,7 +207,7 @@ unsigned sf_comparison_find(const struct sf_comparison *comparison, struct sf_me
         return whole;
     }
     return find_in_part(comparison, message, part_slot, sf_message_text(message, slot),
-                        is_container(message, slot), whole);
+                        sf_has_container(message, slot), whole);
 }
 
 /* What the fields of a comparison contain (enum found). Of a list with some of `outweighs`, only those count. */
@@ -259,8 +273,14 @@ static enum result read_any(const struct sf_delivery *delivery,
     if (any.max_elements < sf_elements_read(message, sf_any_slot(code, 0))->n_elements) {
         return RESULT_NONE;
     }
-    return read_gap(delivery, comparison, message, find_in_fields(comparison, message, 0),
-                    is_partial);
+    const unsigned found = find_in_fields(comparison, message, 0);
+    /* As with [*], a value in place of the list makes it false, unless it lacks a reading. */
+    const unsigned kept_for = comparison->has_only_strings ? FOUND_GAP : comparison->kept_for;
+    if (!comparison->is_negated && (found & kept_for) == 0 &&
+        !sf_elements_read(message, sf_any_slot(code, 0))->is_list) {
+        return RESULT_FALSE;
+    }
+    return read_gap(delivery, comparison, message, found, is_partial);
 }
 
 /* Any comparison but an ANY. */
