@@ -159,7 +159,7 @@ CLOSE_CALLS = [
     ('.lot=00123', [{'lot': '123'}, {'lot': '00123'}]),
     ('.lot!=123', [{'lot': '00123'}, {'lot': '123'}]),
     ('.lot=120E10', [{'lot': '1200E9'}, {'lot': '1200000000000'}, {'lot': '120E10'}]),
-    ("sql:.phone LIKE '%2B44%' OR .phone LIKE '%3F%'", [{'phone': '+447700900123'}]),
+    ("sql:.phone LIKE '%2B44%' OR .phone LIKE '%3F%25'", [{'phone': '+447700900123'}]),
     ("sql:.type = 'rgb' OR .value = 'on'", [{'type': 'rgb', 'value': [1, 2]}, {'value': 'on'}]),
     ('per:.id&becomes&.type=leak', [{'type': 'beat'}] * 6 + [{'type': 'leak', 'id': 1}]),
     (r"sql:.user LIKE 'CORP\%' OR .user LIKE 'PC1\%'", [{'user': r'CORP\bob'}]),
