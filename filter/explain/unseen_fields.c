@@ -46,6 +46,45 @@ uint64_t sf_filter_named_fields(const struct sf_filter *filter) {
     return named;
 }
 
+/* A string with these words only costs some needless searches. */
+static bool may_test_presence(const struct sf_filter *filter) {
+    const char *text = sf_filter_text(filter, NULL);
+    return sf_filter_dialect(filter) == SF_DIALECT_SQL &&
+           (strstr(text, " IS ") != NULL || strstr(text, "EXISTS(") != NULL);
+}
+
+uint64_t sf_filter_optional_fields(const struct sf_filter *filter) {
+    const bool tests_presence = may_test_presence(filter);
+    uint64_t optional = 0;
+    for (size_t i = 0; i < filter->n_slots && i < 64; i++) {
+        const enum sf_source source = sf_fields_source(&filter->schema->fields, filter->slots[i]);
+        if ((tests_presence || source == SF_SOURCE_ELEMENTS) && is_named(filter, i)) {
+            optional |= UINT64_C(1) << i;
+        }
+    }
+    return optional;
+}
+
+uint32_t sf_filter_take_field(const struct sf_filter *filter, uint64_t *fields) {
+    const size_t i = (size_t)__builtin_ctzll(*fields);
+    *fields &= *fields - 1;
+    return slot_at(filter, i);
+}
+
+bool sf_notes_reads_field(const struct sf_filter *filter, const struct sf_field *field) {
+    const uint32_t slot = sf_fields_find(&filter->schema->fields, field);
+    uint32_t i = slot == SF_NO_SLOT ? filter->n_slots : 0;
+    while (i < filter->n_slots && filter->slots[i] != slot) {
+        i++;
+    }
+    return i < filter->n_slots;
+}
+
+bool sf_filter_reads_property(const struct sf_filter *filter, struct sf_text name) {
+    const struct sf_field field = sf_field_of_property(name);
+    return sf_notes_reads_field(filter, &field);
+}
+
 /* An unreadable payload may have any field, and an empty list any member. An object in place of a list
  * has its own note. */
 static bool lacks(struct sf_message *message, uint32_t slot) {
@@ -62,13 +101,35 @@ static bool lacks(struct sf_message *message, uint32_t slot) {
     return list->n_elements > 0 && list->n == 0 && (list->gaps & SF_GAP_NULL) == 0;
 }
 
-uint64_t sf_filter_keep_unseen(const struct sf_filter *filter, struct sf_message *message,
-                               uint64_t fields) {
+static bool is_absent(struct sf_message *message, uint32_t slot) {
+    const enum sf_content content = sf_field_content(message, slot);
+    if (content != SF_CONTENT_MISSING) {
+        return content == SF_CONTENT_UNREADABLE;
+    }
+    if (sf_fields_source(&message->schema->fields, slot) != SF_SOURCE_ELEMENTS) {
+        return true;
+    }
+    const struct sf_elements *list = sf_elements_read(message, slot);
+    return list->n == 0 && (list->gaps & SF_GAP_NULL) == 0;
+}
+
+static uint64_t keep(const struct sf_filter *filter, struct sf_message *message, uint64_t fields,
+                     bool (*fits)(struct sf_message *message, uint32_t slot)) {
     for (uint64_t left = fields; left != 0; left &= left - 1) {
         const unsigned i = (unsigned)__builtin_ctzll(left);
-        fields &= ~((uint64_t)!lacks(message, slot_at(filter, i)) << i);
+        fields &= ~((uint64_t)!fits(message, slot_at(filter, i)) << i);
     }
     return fields;
+}
+
+uint64_t sf_filter_keep_unseen(const struct sf_filter *filter, struct sf_message *message,
+                               uint64_t fields) {
+    return keep(filter, message, fields, lacks);
+}
+
+uint64_t sf_filter_keep_absent(const struct sf_filter *filter, struct sf_message *message,
+                               uint64_t fields) {
+    return keep(filter, message, fields, is_absent);
 }
 
 struct sf_sentence sf_filter_list_fields(const struct sf_filter *filter, uint64_t fields) {
