@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Notes on a repeated User Property without [*], on input that is not UTF-8, and on a field that no line has."""
+"""Notes on a repeated User Property without [*], on input that is not UTF-8, and on fields that grep cannot use."""
 
 import os
+import re
 import subprocess
 
 from notes_site import Site, grep, tool
@@ -78,3 +79,32 @@ def test_grep_names_the_fields_that_no_line_has():
     assert grep('.heat>20', [])[1] == []
     (note,) = grep('.temperatur>20', lines)[1]
     assert '.temperature' in note
+
+
+def test_grep_explains_an_empty_result_by_values_that_are_not_numbers():
+    words = [{'id': 'dev1', 'v': f'about {n}'} for n in range(85, 125)]
+    for expression, lines, start in [
+        ('.v>80', words, "in line 1, .v is 'about 85'"),
+        ('.id=dev1&.v>80', [{'id': 'dev1', 'v': 1}] + words, "in line 2, .v is 'about 85'"),
+        ('sql:.v * 2 > 80', [{'w': 1}] * 600 + words, "in line 601, .v is 'about 85'"),
+        ('.v[*]>80', [{'v': [1, 'about 85']}] * 40, "in line 1, .v[*] is 'about 85'"),
+        ('sql:NUMBER($payload) > 24', ['T=26.5C'] * 40 + ['21.0'], "in line 1, $payload is 'T=26.5C'"),
+    ]:
+        note = f'nothing has matched: {start}, which is not a number. Such lines: 40 of {len(lines)}'
+        assert grep(expression, lines) == ([], [note]), expression
+    for expression, lines in [
+        ('.v>80', [{'v': 1}] * 40),
+        ('.v>80', [{'v': 'unavailable'}] + [{'v': 1}] * 99),
+        ('.v>80', [{'v': None}, {'w': 1}, {'v': 1}]),
+        ('.v>80', words + [{'v': 90}]),
+        ('.id=dev1&.v>80', [{'id': 'dev1', 'v': 'unavailable'}, {'id': 'dev1', 'v': 1}]),
+        ('.id=dev2&.v>80', words),
+    ]:
+        assert grep(expression, lines)[1] == [], (expression, lines[0])
+
+
+def test_grep_proposes_the_column_with_a_unit_before_a_similar_name():
+    table = 'time;L1P;L1V [V];Flow (l/min)\n2026-03-02 08:00:00;3;241;9\n2026-03-02 08:00:01;4;229;2\n'
+    for wrong, name in ('.L1V>240', '.L1V'), ('sql:.L1V > 240', '.L1V'), ('.Flow>5', '.Flow'):
+        meant = re.search('it has (.*)', tool('grep', wrong, text=table).stderr)[1]
+        assert tool('grep', '-c', wrong.replace(name, meant), text=table).stdout == '1\n', meant

@@ -423,3 +423,143 @@ def test_the_manual_clears_a_stuck_alert():
     subprocess.run(re.sub(r'alarm_id=\w+', f'alarm_id={alert["labels"]["alarm_id"]}', command), shell=True, check=True)
     alertmanager.pages.await_line('resolved freezer/1')
     alertmanager.await_open()
+
+
+# ---- prefixes and edits ----
+
+MANUAL = 'freezer/%2B?becomes:5m&resolve&.t>-10'
+PREFIXED = '?becomes&resolve&.t>-10/freezer/+'
+
+
+def start_with(subscription, **options):
+    return start(edit=(MANUAL, subscription), **options)
+
+
+def replace(bridge, broker, alertmanager, subscription, *flags):
+    """Stop a bridge that has nothing left to acknowledge, and start one with another subscription."""
+    bridge.stop()
+    n_lines = len(broker.log.lines)
+    successor = Bridge(broker, alertmanager.url, *flags, edit=(MANUAL, subscription))
+    broker.log.await_line('Sending SUBACK to alertmanager-', n_lines)
+    return successor
+
+
+def heat(broker, freezer, payload=WARM):
+    broker.publish(payload, topic=f'freezer/{freezer}', qos=0)
+
+
+@pytest.mark.parametrize('subscription', [PREFIXED, '$share/bridges/' + PREFIXED])
+def test_the_label_is_the_topic_without_its_prefix(subscription):
+    broker, _, alertmanager = start_with(subscription)
+    heat(broker, 1)
+    alertmanager.await_open('freezer/1')
+    broker.cool_down(1)
+    alertmanager.await_open()
+
+
+def test_a_topic_that_only_looks_like_a_prefix_stays_whole():
+    broker, _, alertmanager = start_with('%23?becomes&resolve&.t>-10')
+    broker.publish(WARM, topic='?odd/freezer/1', qos=0)
+    alertmanager.await_open('?odd/freezer/1')
+
+
+def test_an_alert_with_the_prefix_in_its_label_still_closes():
+    """The bridge of 4.1.0 has opened such alerts."""
+    broker, bridge, alertmanager = start_with(PREFIXED)
+    heat(broker, 1)
+    (alert,) = alertmanager.await_open('freezer/1')
+    bridge.stop()
+    alertmanager.stop()
+    alertmanager.start()
+    old_topic = PREFIXED.replace('+', '1')
+    alertmanager.post('/api/v2/alerts', [{'labels': alert['labels'] | {'topic': old_topic}, 'endsAt': alert['endsAt']}])
+    bridge.start()
+    heat(broker, 2)
+    alertmanager.await_open(old_topic, 'freezer/2')
+    broker.cool_down(1)
+    alertmanager.await_open('freezer/2')
+
+
+def test_an_edited_prefix_keeps_the_alerts_that_still_apply():
+    broker, bridge, alertmanager = start_with(PREFIXED)
+    heat(broker, 1)
+    heat(broker, 2, '{"t":-9}')
+    hottest, _ = alertmanager.await_open('freezer/1', 'freezer/2')
+    bridge = replace(bridge, broker, alertmanager, PREFIXED.replace('-10', '-8'), '--unsubscribe', PREFIXED)
+    bridge.log.await_line(f'unsubscribed from {PREFIXED}')
+    heat(broker, 3, '{"t":-9}')
+    heat(broker, 4)
+    assert alertmanager.await_open('freezer/1', 'freezer/4')[0]['labels'] == hottest['labels']
+    broker.cool_down(1)
+    alertmanager.await_open('freezer/4')
+
+
+@pytest.mark.parametrize('old', ['freezer/%2B?becomes&resolve&.t>-10', '$share/?becomes&resolve&.t>-10/freezer/+'])
+def test_an_edited_topic_ends_the_old_alarm_and_closes_no_alert(old):
+    broker, bridge, alertmanager = start_with(old)
+    heat(broker, 1)
+    alertmanager.await_open('freezer/1')
+    bridge = replace(bridge, broker, alertmanager, 'freezer/3?becomes&resolve&.t>-10', '--unsubscribe', old)
+    bridge.log.await_line(f'unsubscribed from {old}')
+    broker.cool_down(1)
+    heat(broker, 2)
+    heat(broker, 3)
+    alertmanager.await_open('freezer/1', 'freezer/3')
+
+
+def test_without_unsubscribe_the_old_topic_still_closes_its_alerts():
+    broker, bridge, alertmanager = start_with('freezer/1?becomes&resolve&.t>-10')
+    heat(broker, 1)
+    alertmanager.await_open('freezer/1')
+    replace(bridge, broker, alertmanager, 'freezer/%2B?becomes&resolve&.t>-10')
+    heat(broker, 2)
+    alertmanager.await_open('freezer/1', 'freezer/2')
+    broker.cool_down(1)
+    alertmanager.await_open('freezer/2')
+
+
+def test_unsubscribe_never_ends_the_subscription_in_use():
+    wanted = 'freezer/%2B?becomes&resolve&.t>-10'
+    broker, bridge, alertmanager = start_with(wanted)
+    heat(broker, 1)
+    alertmanager.await_open('freezer/1')
+    same = [wanted, 'freezer/+', 'freezer/%2b?becomes&resolve&.t>0', '$share/?becomes&resolve&.t>-10/freezer/+']
+    flags = [f'--unsubscribe={old}' for old in [*same, '?becomes&.t>0/freezer/+']]
+    bridge = replace(bridge, broker, alertmanager, wanted, *flags)
+    bridge.log.await_line('not unsubscribed from ?becomes&.t>0/freezer/+: No subscription')
+    broker.cool_down(1)
+    alertmanager.await_open()
+
+
+def test_a_refused_edit_keeps_the_old_subscription():
+    broker, bridge, alertmanager = start_with(PREFIXED)
+    wrong = replace(bridge, broker, alertmanager, PREFIXED.replace('-10', 'warm'), '--unsubscribe', PREFIXED)
+    assert wrong.process.wait(stage.PATIENCE_S) == 1
+    heat(broker, 1)
+    bridge.start()
+    alertmanager.await_open('freezer/1')
+
+
+@pytest.mark.parametrize('old', ['', '?.t>#/freezer', 'freezer/#/x?becomes&.t>1', 'a\tb'])
+def test_a_malformed_old_subscription_is_refused(old):
+    command = [PYTHON, stage.ROOT / 'examples/prometheus/alertmanager-bridge', '--unsubscribe', old, '--help']
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 2 and 'is not valid in MQTT' in result.stderr
+
+
+def test_what_happens_while_the_bridge_is_down_arrives_later():
+    broker, bridge, alertmanager = start_with(PREFIXED)
+    heat(broker, 1)
+    heat(broker, 2)
+    alertmanager.await_open('freezer/1', 'freezer/2')
+    bridge.stop()
+    broker.cool_down(2)
+    heat(broker, 3)
+    bridge.start()
+    alertmanager.await_open('freezer/1', 'freezer/3')
+
+
+def test_the_bridge_pings_as_often_as_the_broker_asks():
+    """The broker's clocks stand still, so it drops nobody. At one ping a minute, the test runs out of patience."""
+    broker, _, _ = start('--interval', '3600', lines='max_keepalive 1\n')
+    broker.log.await_line('Received PINGREQ from alertmanager-', times=3)
