@@ -30,9 +30,13 @@ static void write_others(const void *properties, sf_write_fn *write, void *user)
     others.all.write_names(others.all.properties, write_if_other, &others);
 }
 
-void unseen_notes_write(const struct sf_filter *filter, uint64_t unseen, struct sf_message *message,
+void unseen_notes_write(const struct sf_filter *filter, uint64_t fields, struct sf_message *message,
                         struct sf_text payload, struct property_names names, sf_note_fn *write, void *user) {
     const struct property_names others = {write_others, &(struct others){filter, names}, names.has_correlation_data};
+    uint64_t unseen = sf_filter_keep_absent(filter, message, fields);
+    if (unseen == 0) {
+        return;
+    }
     sf_filter_write_unseen(filter, unseen, message, payload, write, user);
     property_notes_prefixes(filter, message, others, write, user);
     for (size_t n = 0; unseen != 0 && n < MAX_SEARCHES; n++) {

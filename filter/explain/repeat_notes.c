@@ -4,6 +4,7 @@
 #include "filter/eval/filter.h"
 #include "filter/eval/message.h"
 #include "filter/explain/proposal.h"
+#include "filter/model/operator.h"
 
 bool sf_filter_reads_last_values(const struct sf_filter *filter) {
     return sf_filter_dialect(filter) == SF_DIALECT_SQL &&
@@ -17,7 +18,7 @@ static bool is_single_property(const struct sf_node *node) {
 /* The User Property in a condition that [*] would make true more often. NULL: there is none. */
 static struct sf_node *find_property(const struct sf_node *condition) {
     struct sf_node *left = condition->first;
-    if (condition->type == SF_NODE_COMPARE && condition->relation != (SF_LESS | SF_GREATER)) {
+    if (sf_node_has_relation(condition) && condition->relation != (SF_LESS | SF_GREATER)) {
         struct sf_node *name = is_single_property(left) ? left : left->next;
         const struct sf_node *other = name == left ? left->next : left;
         const bool is_literal = other->type == SF_NODE_STRING || other->is_constant;
@@ -44,9 +45,15 @@ static const struct sf_node *mend(const struct sf_filter *filter, struct sf_mess
     if (name == NULL || sf_notes_evaluate(filter, message, node) == SF_TRUE) {
         return NULL;
     }
+    const struct sf_node written = *node;
+    if (node->type == SF_NODE_DISTINCT) { /* it takes no [*] */
+        node->type = SF_NODE_COMPARE;
+        node->op = sf_operator_find(sf_text_of("="));
+    }
     name->any = true;
     if (sf_notes_evaluate(filter, message, node) != SF_TRUE) {
         name->any = false;
+        *node = written;
     }
     return name->any ? name : NULL;
 }

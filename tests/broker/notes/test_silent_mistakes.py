@@ -23,6 +23,7 @@ def test_an_earlier_value_that_would_match_gets_one_note():
     site = Site()
     for expression, messages, better in [
         ("sql:labels = 'vip'", [BOTH] * 5, "sql:labels[*] = 'vip'"),
+        ("sql:labels IS NOT DISTINCT FROM 'vip'", [BOTH] * 5, "sql:labels[*] = 'vip'"),
         ("sql:labels = 'vip'", [VIP, OTHERS] * 20 + [BOTH], "sql:labels[*] = 'vip'"),
         ("sql:labels IN ('vip', 'x') OR .a = 1", [BOTH, '{"a":1}'], "sql:labels[*] IN ('vip', 'x') OR .a = 1"),
     ]:
