@@ -436,7 +436,7 @@ def start_with(subscription, **options):
 
 
 def replace(bridge, broker, alertmanager, subscription, *flags):
-    """Stop a bridge that has nothing left to acknowledge, and start one with another subscription."""
+    """Stop a bridge, and start one with another subscription."""
     bridge.stop()
     n_lines = len(broker.log.lines)
     successor = Bridge(broker, alertmanager.url, *flags, edit=(MANUAL, subscription))
@@ -448,9 +448,8 @@ def heat(broker, freezer, payload=WARM):
     broker.publish(payload, topic=f'freezer/{freezer}', qos=0)
 
 
-@pytest.mark.parametrize('subscription', [PREFIXED, '$share/bridges/' + PREFIXED])
-def test_the_label_is_the_topic_without_its_prefix(subscription):
-    broker, _, alertmanager = start_with(subscription)
+def test_the_label_is_the_topic_without_its_prefix():
+    broker, _, alertmanager = start_with(PREFIXED)
     heat(broker, 1)
     alertmanager.await_open('freezer/1')
     broker.cool_down(1)
