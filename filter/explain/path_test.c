@@ -4,14 +4,21 @@
 #include "filter/eval/message.h"
 #include "filter/explain/notes.h"
 
-bool sf_path_test_open(struct sf_text payload, struct sf_buffer *path, struct sf_path_test *test) {
-    /* Compile as a rule, so that nothing in the path is taken for an escape. */
-    const struct sf_options options = {.is_rule = true};
-    const bool is_short = path->bytes <= SF_MAX_TESTED_PATH_BYTES;
-    sf_buffer_add_string(path, " IS NOT NULL");
+bool sf_path_test_open(struct sf_text payload, const struct sf_buffer *path,
+                       struct sf_path_test *test) {
+    if (path->failed || path->bytes > SF_MAX_TESTED_PATH_BYTES) {
+        return false;
+    }
+    struct sf_buffer text = {.arena = path->arena};
+    sf_buffer_add_string(&text, "sql:");
+    for (size_t i = 0; i < path->bytes; i++) {
+        sf_buffer_add_char(&text, path->data[i]);
+        sf_buffer_add_string(&text, path->data[i] == '%' ? "25" : "");
+    }
+    sf_buffer_add_string(&text, " IS NOT NULL");
     test->schema = sf_schema_new();
-    if (!is_short || path->failed || test->schema == NULL ||
-        sf_compile(test->schema, &options, path->data, path->bytes, &test->filter, NULL) != SF_OK) {
+    if (text.failed || test->schema == NULL ||
+        sf_compile(test->schema, NULL, text.data, text.bytes, &test->filter, NULL) != SF_OK) {
         return false;
     }
     test->message = sf_message_new(test->schema);

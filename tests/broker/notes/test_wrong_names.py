@@ -9,6 +9,8 @@ from plugin_broker import CONTROL, PluginBroker
 
 LUX = [{'lux': 120}, {'soil': 31}, 'online']
 ITEMS = [{'items': []}, {'items': [{'level': 'x'}]}]
+LOGS = [{'log': 'started'}, {'log': json.dumps({'level': 'info', 'tags': [{'name': 'a'}]}) + '\n'}]
+SENSORS = [{'sensors': {}}, {'sensors': {'a': {'level': 'info'}}}]
 NO_LUX = 'the payload has no .Lux; it has .lux'
 NO_DOT = 'the message has no User Property lux; its payload has .lux'
 TWENTY_FIELDS = ' AND '.join(f'.f{n} IS NULL' for n in range(20))
@@ -38,9 +40,30 @@ WRONG = [
     ('.items[*].levle=x', ITEMS, 'the payload has no .items[*].levle; it has .items[*].level'),
     ('sql:.items[*].levle IS NULL', ITEMS, 'the payload has no .items[*].levle; it has .items[*].level'),
     ("sql:ANY(.items[*].levle = 'x')", ITEMS, 'the payload has no .items[*].levle; it has .items[*].level'),
+    *(
+        (template.format(wrong), messages, f'the payload has no {wrong}; it has {right}')
+        for template in ('{}=error', 'sql:EXISTS({})', 'sql:{} IS NULL')
+        for wrong, right, messages in [
+            ('.log[json].levle', '.log[json].level', LOGS),
+            ('.log[json].levle', '.log[json].level', [{'log': {'level': 'info'}}]),
+            ('.Log[json].level', '.log[json].level', LOGS),
+            ('.log[json].tags[*].nmae', '.log[json].tags[*].name', LOGS),
+            ('[json].levle', '[json].level', [json.dumps('{"level":"info"}')]),
+            ('.a[json].log[json].levle', '.a[json].log[json].level', [{'a': json.dumps(LOGS[1])}]),
+            ('.sensors[].levle', '.sensors[].level', SENSORS),
+            ('.items[].levle', '.items[].level', ITEMS),
+            ('[].levle', '[].level', [SENSORS[1]['sensors']]),
+        ]
+        if 'EXISTS' not in template or ('[]' not in wrong and '*' not in wrong)
+    ),
+    ('sql:ABS(NUMBER(SPLIT_PART(.Lux, \' \', 1))) > 5', LUX[:1], NO_LUX),
+    ("sql:ANY(LOWER(.items[*].levle) = 'x')", ITEMS, 'the payload has no .items[*].levle; it has .items[*].level'),
 ]
 
 RIGHT = [
+    ('.log[json].level=error', LOGS),
+    ('sql:EXISTS(.log[json].error)', LOGS),
+    ('.sensors[].level=error', SENSORS),
     ('sql:EXISTS(.error)', [{'ok': 1}]),
     ('sql:.error IS NULL', [{'ok': 1}]),
     ('sql:.error IS NOT NULL', [{'error': None, 'errors': 0}]),
