@@ -266,6 +266,31 @@ static void test_oom_compile_of_a_living_filter(void) {
     close_fixture("a living one");
 }
 
+static size_t bytes_of_new_message(void) {
+    const size_t before = memory.bytes_wanted;
+    sf_message_free(sf_message_new(fixture.schema));
+    return memory.bytes_wanted - before;
+}
+
+static void test_only_living_filters_with_json_reserve_room_for_strings(void) {
+    static const char *const texts[] = {".a=1", ".a[json].b=1"};
+    struct sf_filter *filters[2] = {NULL};
+    size_t bytes[2];
+    open_fixture();
+    for (size_t i = 0; i < 2; i++) {
+        REQUIRE(sf_compile(fixture.schema, NULL, texts[i], strlen(texts[i]), &filters[i], NULL) ==
+                    SF_OK,
+                "%s", texts[i]);
+        bytes[i] = bytes_of_new_message();
+    }
+    sf_filter_unref(filters[1]);
+    const size_t after = bytes_of_new_message();
+    CHECK(after < bytes[0] + 4096 && bytes[1] > after + 65536, "%zu, %zu and %zu bytes", bytes[0],
+          bytes[1], after);
+    sf_filter_unref(filters[0]);
+    close_fixture("strings");
+}
+
 static void test_oom_message_new(void) {
     open_fixture();
     size_t n = 0;
@@ -478,6 +503,7 @@ int main(int argc, char **argv) {
         TEST(test_oom_compile_of_many),
         TEST(test_oom_compile_of_a_living_filter),
         TEST(test_compiling_wants_little_memory),
+        TEST(test_only_living_filters_with_json_reserve_room_for_strings),
         TEST(test_oom_message_new),
         TEST(test_oom_message_reset),
         TEST(test_oom_listings),

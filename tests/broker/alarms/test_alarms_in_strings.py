@@ -6,7 +6,7 @@ from json import dumps
 import pytest
 from incidents import Site
 
-OTHER_LINES = ['[INFO] started', 'started', '{"level":"in', '', '42', 'unavailable']
+OTHER_LINES = ['[INFO] started', 'started', '{"level":"in', '', 'unavailable']
 
 # Each condition, the payload for a string, and the JSON of a fault and of a healthy report.
 IN_FIELD, IN_LIST = (lambda text: {'log': text}), (lambda text: {'r': [{'id': 7, 'log': text}]})
@@ -56,3 +56,9 @@ def test_where_reads_inside_a_string():
     assert site.hear() == ['firing A']
     site.say({'m': dumps({'kind': 'temp', 'v': 20})})
     assert site.hear() == ['recovered A']
+
+
+def test_a_number_is_json_but_no_report():
+    site = Site('t/1?becomes:5s&resolve&sql:.log[json].err IS NOT NULL')
+    site.say({'log': dumps({'err': 1})}, {'log': '42'})
+    assert site.hear(after_s=6) == ['firing A']
