@@ -25,5 +25,6 @@ COPY --from=build /out/usr/lib/mosquitto_subscription_filter.so /
 
 # The wrapper takes the broker's place. Entry point, command, user and volumes are inherited.
 FROM $BROKER
+RUN [ -d /usr/share/zoneinfo/Europe ] || apk add --no-cache tzdata
 RUN mkdir /usr/lib/subscription-filter && mv /usr/sbin/mosquitto /usr/lib/subscription-filter/
 COPY --from=build /out /

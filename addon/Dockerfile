@@ -6,6 +6,8 @@ ARG BUILD_ARCH
 # The base image changes. Fail here, not at the start, if it has lost something that we need.
 RUN for program in nginx jq /usr/local/sbin/mosquitto; do command -v "$program" || \
     { echo "The official add-on no longer has $program. This add-on needs an update." >&2; exit 1; }; done
+RUN [ -d /usr/share/zoneinfo/Europe ] || \
+    { apt-get update && apt-get install -y --no-install-recommends tzdata && rm -r /var/lib/apt/lists/*; }
 RUN mkdir /usr/local/lib/subscription-filter && mv /usr/local/sbin/mosquitto /usr/local/lib/subscription-filter/
 COPY ${BUILD_ARCH}/ /
 COPY rootfs/ /

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "filter/base/timestamp.h"
+#include "filter/base/zone.h"
 
 static const struct sf_function bare_value = {SF_BARE_VALUE};
 static const struct sf_stage bare_stage = {&bare_value};
@@ -40,7 +40,12 @@ struct sf_call *sf_call_copy(const struct sf_call *call) {
 static struct sf_number read_time(const struct sf_stage *stage, struct sf_text text, int64_t now_us,
                                   bool is_fresh, bool is_floored) {
     const struct sf_function *function = stage->function;
-    const struct sf_time time = sf_time_parse(text);
+    struct sf_time time = sf_time_parse(text);
+    if (function->unit != NULL) {
+        time = sf_zone_clock(stage->zone, time);
+    } else if (stage->zone != NULL) {
+        time = sf_zone_complete(stage->zone, time, function->reads_clock ? now_us : INT64_MAX);
+    }
     /* A time without a zone has no age. A guess would be hours off, and nobody would be told. */
     if (time.form == SF_TIME_NONE || (time.form == SF_TIME_LOCAL && function->reads_clock)) {
         return sf_number_none();

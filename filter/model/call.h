@@ -13,11 +13,14 @@
 
 enum { SF_MAX_CALL_DEPTH = 8 };
 
+struct sf_zone;
+
 struct sf_stage {
     const struct sf_function *function;
     /* The literals after the first argument: for SPLIT_PART, the separator and the number of the part. */
     struct sf_text string;
     int64_t integer;
+    const struct sf_zone *zone; /* of AT TIME ZONE, or NULL. `string` is its name */
 };
 
 struct sf_call {

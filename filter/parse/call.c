@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "filter/base/error.h"
+#include "filter/base/tzdata.h"
 #include "filter/parse/canonical.h"
 
 /* Why a function does not take an operand. NULL: it does. */
@@ -27,7 +29,14 @@ static struct sf_text name_of(struct sf_parse *parse, const struct sf_field *inn
     struct sf_buffer name = {.arena = parse->arena};
     sf_buffer_add_string(&name, stage->function->word);
     sf_buffer_add_char(&name, '(');
+    if (stage->function->unit != NULL) {
+        sf_buffer_print(&name, "%s FROM ", stage->function->unit);
+    }
     sf_canonical_write_field(&name, inner);
+    if (stage->zone != NULL) {
+        sf_buffer_add_string(&name, " AT TIME ZONE ");
+        sf_buffer_add_quoted(&name, stage->string, '\'');
+    }
     if (stage->function->part_of != NULL) {
         sf_buffer_add_string(&name, ", ");
         sf_buffer_add_quoted(&name, stage->string, '\'');
@@ -57,6 +66,28 @@ static const struct sf_call *add_stage(struct sf_parse *parse, const struct sf_c
                              .letters = old.letters | function->letters,
                              .takes_part = old.takes_part || function->part_of != NULL};
     return call;
+}
+
+static const char *why_no_zone(enum sf_tzdata_outcome outcome, struct sf_text name) {
+    if (outcome == SF_TZDATA_UNREADABLE) {
+        return "has a file that cannot be read; check the package tzdata";
+    }
+    return sf_text_has(name, '%')
+               ? "is unknown; SQL decodes %2F only in a prefix or share name, so write /"
+               : "is unknown; write 'UTC' or a name from the package tzdata in its exact "
+                 "letter case, such as 'Europe/Berlin'";
+}
+
+bool sf_set_zone(struct sf_parse *parse, const struct sf_node *name, struct sf_stage *stage) {
+    stage->string = name->text;
+    const enum sf_tzdata_outcome outcome = sf_tzdata_find(name->text, &stage->zone);
+    if (outcome == SF_TZDATA_NO_MEMORY) {
+        sf_parse_no_memory(parse);
+    } else if (outcome != SF_TZDATA_FOUND) {
+        sf_parse_refuse(parse, SF_E_NAME, name->start, name->bytes, "the time zone '%s' %s",
+                        sf_quote(name->text).text, why_no_zone(outcome, name->text));
+    }
+    return outcome == SF_TZDATA_FOUND;
 }
 
 struct sf_node *sf_refuse_call_depth(struct sf_parse *parse, const struct sf_node *node) {

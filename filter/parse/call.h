@@ -11,6 +11,9 @@
 struct sf_node *sf_apply_function(struct sf_parse *parse, struct sf_node *operand,
                                   const struct sf_stage *stage);
 
+/* Give a stage the zone that the string `name` names. False: refused or out of memory, which is recorded. */
+bool sf_set_zone(struct sf_parse *parse, const struct sf_node *name, struct sf_stage *stage);
+
 /* Refuse `node` for having more than SF_MAX_CALL_DEPTH functions. Returns NULL. */
 struct sf_node *sf_refuse_call_depth(struct sf_parse *parse, const struct sf_node *node);
 

@@ -198,3 +198,46 @@ def test_read_and_for_refuse_age(kind, entry):
     result = tool('rules', '/dev/stdin', text=config)
     assert result.returncode != 0 and 'cannot use AGE' in result.stderr
     assert tool('rules', '/dev/stdin', text=config.replace('AGE', 'EPOCH')).returncode == 0
+
+
+# ---- local time ----
+
+
+@pytest.mark.parametrize(
+    'call, value, condition',
+    [('EXTRACT(HOUR FROM .t)', 1783369800, '= 22'), ('AGE(.t)', '2026-01-01T08:00:00', '> 0')],
+)
+def test_the_zone_that_a_note_proposes_works(call, value, condition):
+    payload = json.dumps({'t': value})
+    (zone,) = re.findall(
+        'such as (AT TIME ZONE .*)', tool('match', f'sql:{call} {condition}', '--payload', payload).stderr
+    )
+    result = tool('match', f'sql:{call[:-1]} {zone}) {condition}', '--payload', payload)
+    assert (result.returncode, result.stderr) == (0, '')
+
+
+@pytest.mark.parametrize('text', ['sql:EXTRACT(HOUR FROM NOW()) < 6', 'sql:NOW() > 0', '.time>=CURRENT_TIMESTAMP'])
+def test_the_refusal_of_now_names_the_time_of_arrival(text):
+    result = tool('check', text)
+    assert result.returncode != 0 and 'as received' in result.stderr and 'a quiet topic' in result.stderr
+
+
+@pytest.mark.parametrize(
+    'zone, reason',
+    [("'europe/berlin'", 'exact letter case'), ("'Europe%2FBerlin'", 'write /'), ('.zone', 'cannot come from a field')],
+)
+def test_a_refused_zone_gets_its_reason(zone, reason):
+    assert reason in tool('check', f'sql:EXTRACT(HOUR FROM .t AT TIME ZONE {zone}) < 6').stderr
+
+
+def test_grep_selects_the_rows_of_a_table_by_their_local_time():
+    result = tool('grep', "sql:EXTRACT(ISODOW FROM .time AT TIME ZONE 'Pacific/Honolulu') = 5", text=TABLE)
+    assert result.stdout == '2026-01-03T08:00:00Z,20,50\n'
+
+
+def test_the_words_of_extract_are_not_reserved():
+    names = 'extract', 'hour', 'minute', 'isodow', 'at', 'time', 'zone', 'from'
+    properties = [f'{name}=3600' for name in names]
+    for name in names:
+        text = f"sql:{name} = 3600 AND EXTRACT(HOUR FROM {name} AT TIME ZONE 'UTC') = 1 AND EPOCH({name}) = {name}"
+        assert tool('match', text, *properties).returncode == 0, name

@@ -33,6 +33,7 @@ static const char *const expressions[] = {
     "sql:LOWER(a) = 'x' AND LENGTH(.a) > 9 AND UPPER(b) = LOWER(\"new one\")",
     "sql:AGE(.t) < 5 OR FLOOR(.\"\".a) = 1 OR a BETWEEN '2026-01-01' AND EPOCH(b) OR '2026-01-01' "
     "< .u",
+    "sql:EXTRACT(HOUR FROM .t AT TIME ZONE 'UTC') < 6 OR EXTRACT(ISODOW FROM a) = 1",
     "sql:ANY(.a.l[*].b = 'x' OR .a.l[*].c * 2 > .a.c) OR [*] > .a.c * 2",
     "sql:a > 'x'", /* refused */
     "sql:a = 1 AND new1 = 2 AND (new2 = 3",

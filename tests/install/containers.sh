@@ -66,6 +66,14 @@ test_image_works_for_any_user_without_a_configuration() {
     chroot --userspec 1000:1000 "$files" mosquitto_filter match 'value>25' value=26
 }
 
+test_image_and_addon_know_time_zones() {
+    local image
+    for image in image addon; do
+        create "$image"
+        chroot "$files" mosquitto_filter match "sql:EXTRACT(HOUR FROM t AT TIME ZONE 'Asia/Tokyo') = 9" t=0
+    done
+}
+
 # compose.yaml mounts docker/config/ as /mosquitto/config. This tries the module for musl, which tests/install/machine lacks.
 test_image_reads_protobuf_with_a_schema_beside_the_config_file() {
     local battery

@@ -15,7 +15,7 @@ import_image() {
     buildah commit -q --rm "$container" "docker.io/$1"
 }
 
-# Folder $1 has a broker and its libraries. Add busybox, and the official user, entry point and command.
+# Folder $1 has a broker and its libraries. Add busybox, the time zones, and the official user, entry point and command.
 import_official_image() {
     local image=$1 applet
     install -D -t "$image/bin" "$(command -v busybox)"
@@ -23,7 +23,8 @@ import_official_image() {
         ln -s busybox "$image/bin/$applet"
     done
     install "$("$root/scripts/broker" --source)/docker/2.1-alpine/docker-entrypoint.sh" "$image"
-    mkdir -p "$image"/{etc,usr/lib,mosquitto/{config,data}}
+    mkdir -p "$image"/{etc,usr/{lib,share},mosquitto/{config,data}}
+    cp -r /usr/share/zoneinfo "$image/usr/share"
     printf '%s\n' root:x:0:0::/: mosquitto:x:1883:1883::/: > "$image/etc/passwd"
     printf '%s\n' root:x:0: mosquitto:x:1883: > "$image/etc/group"
     import_image library/eclipse-mosquitto:2.1-alpine "$image" --entrypoint '["/docker-entrypoint.sh"]' \

@@ -10,7 +10,7 @@
 #define GEN_N_TEXTS   56
 #define GEN_N_CASED   10
 #define GEN_N_NUMBERS 35
-#define GEN_N_TIMES   21
+#define GEN_N_TIMES   24
 
 extern const char *const gen_names[GEN_N_NAMES]; /* the first ones are used most */
 extern const char *const gen_texts[GEN_N_TEXTS];

@@ -91,6 +91,9 @@ static struct ref_time read_iso(struct ref_text text, regmatch_t groups[N_GROUPS
         .known = year > 0 && date.tm_mon == month,
         .is_iso = true,
         .lacks_zone = groups[CLOCK].rm_so >= 0 && !has_zone,
+        .is_date = groups[CLOCK].rm_so < 0,
+        .offset = 60 * (60 * digits_of(text, groups[HOUR], 2) + digits_of(text, groups[MINUTE], 2) -
+                        minutes),
         .us = (midnight + seconds) * MILLION + digits_of(text, groups[FRACTION], 6),
     };
 }
