@@ -193,6 +193,7 @@ def test_the_advised_function_reads_the_number(before):
         ('.v<3.1', '2,950 V', 'sql:{} < 3.1'),
         ('my-v>5', '7 A', 'sql:{} > 5'),
         ('.list[k:a].v>5', '7 A', 'sql:{} > 5'),
+        ('.list[*].v>5', '7 A', 'sql:ANY({} > 5)'),
         ('sql:5 < .v * 2', '7 A', 'sql:5 < {} * 2'),
         ('sql:.v > .limit', '7 A', 'sql:{} > .limit'),
         ('sql:.v * 2 = 14', '7 A', 'sql:{} * 2 = 14'),
@@ -208,11 +209,19 @@ def test_the_advised_function_reads_the_number(before):
         site.wait(10)
 
 
+def test_number_helps_inside_another_function():
+    site = Site()
+    site.connect('wrong', 't?sql:FLOOR(.v) > 5')
+    client = site.connect('right', 't?sql:FLOOR(NUMBER(.v)) > 5')
+    send_values(site, 't', '7,5 A')
+    assert 'NUMBER around it' in the_note(site) and received(client)
+
+
 @HISTORIES
 def test_where_only_a_bare_number_helps(before):
     site = Site()
     options = ['spike:.v:5', 'changed:.v&by:5', 'every:1m&changed:my-v&by:5%', 'every:1m&mean:.v', 'every:1m&max:.v']
-    conditions = ['spike:.v:5&.v>3', 'becomes&by:1&.v<9', '.list[*].v>5', 'sql:FLOOR(.v) > 5']
+    conditions = ['spike:.v:5&.v>3', 'becomes&by:1&.v<9']
     for n, mistake in enumerate(options + conditions):
         site.connect(str(n), f'{n}?{mistake}')
         send_values(site, str(n), *before, *['7 A'] * 22)
