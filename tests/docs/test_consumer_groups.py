@@ -268,15 +268,12 @@ def test_the_catch_all_for_tags_gets_what_the_group_does_not():
 
 
 def test_refused_selectors_and_their_replacements():
-    def is_in(values):
-        return 'a IN (' + ','.join(f"'{value}'" for value in values) + ')'
-
     def contains(n):
         return 'sql:' + ' OR '.join(f"a CONTAINS '{value}'" for value in range(n))
 
     pairs = [spans for spans in rows('rocketmq-refused') if spans]
-    pairs += [['sql:' + is_in(range(257)), f'sql:{is_in(range(256))} OR {is_in([256])}'], [contains(17), contains(16)]]
-    assert len(pairs) == 5
+    pairs += [[contains(17), contains(16)]]
+    assert len(pairs) == 4
     client = Site().connect('consumer')
     for refused, replacement in pairs:
         with pytest.raises(ConnectionError, match='is refused'):

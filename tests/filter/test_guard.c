@@ -160,7 +160,7 @@ __attribute__((format(printf, 2, 3))) static void add(struct text *text, const c
 
 static void test_lists_of_any_length(void) {
     enum { N_OTHERS = 5000 };
-    static const int lengths[] = {2, 3, 20, 24, 200, SF_MAX_LIST};
+    static const int lengths[] = {2, 3, 20, 24, 200, 1000};
     open_fixture();
     for (size_t i = 0; i < 2 * N_ROWS(lengths); i++) {
         const char *quote = i % 2 == 0 ? "'" : "";

@@ -422,7 +422,9 @@ static void build_list(struct builder *expr, const char *before, const char *ope
     add(expr, ")");
 }
 
-static void test_limit_of_in_lists(void) {
+enum { LONG_LIST = 1000 };
+
+static void test_only_the_length_limits_an_in_list(void) {
     static const struct {
         const char *before, *open, *close;
     } rows[] = {
@@ -435,30 +437,26 @@ static void test_limit_of_in_lists(void) {
     static struct builder expr = {NULL, 0, 0};
     test_defer(builder_free, &expr);
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        build_list(&expr, rows[i].before, rows[i].open, rows[i].close, SF_MAX_LIST);
+        build_list(&expr, rows[i].before, rows[i].open, rows[i].close, LONG_LIST);
         check_accepted(NULL, &expr, rows[i].open);
-        build_list(&expr, rows[i].before, rows[i].open, rows[i].close, SF_MAX_LIST + 1);
-        check_beyond(NULL, &expr, SF_MAX_LIST, rows[i].open);
     }
-    build(&expr, "sql:a IN ('x'", ",'x'", SF_MAX_LIST - 1, ")"); /* equal ones count */
-    check_accepted(NULL, &expr, "equal");
-    build(&expr, "sql:a IN ('x'", ",'x'", SF_MAX_LIST, ")");
-    check_beyond(NULL, &expr, SF_MAX_LIST, "equal");
+    build(&expr, "sql:a IN (1", ",1", (SF_MAX_EXPRESSION_BYTES - strlen("sql:a IN (1)")) / 2, ")");
+    check_accepted(NULL, &expr, "the longest");
 }
 
 static void test_long_in_lists_find_each_literal(void) {
     struct builder strings = {NULL, 0, 0};
     struct builder numbers = {NULL, 0, 0};
-    build_list(&strings, "sql:a IN (", "'v", "'", SF_MAX_LIST);
-    build_list(&numbers, "sql:a IN (", "", "", SF_MAX_LIST);
-    for (int i = -1; i <= SF_MAX_LIST; i++) {
+    build_list(&strings, "sql:a IN (", "'v", "'", LONG_LIST);
+    build_list(&numbers, "sql:a IN (", "", "", LONG_LIST);
+    for (int i = -1; i <= LONG_LIST; i += i < 10 || i > LONG_LIST - 20 ? 1 : 7) {
         char value[16];
         snprintf(value, sizeof value, "v%d", i);
         struct ref_property property = {{"a", 1}, {value, strlen(value)}};
         struct ref_message message = {.properties = &property, .n_properties = 1};
-        bool is_listed = i >= 0 && i < SF_MAX_LIST && (i % 2 == 0 || i == 255);
-        for (int k = 1; k < SF_MAX_LIST; k += 2) {
-            is_listed = is_listed || SF_MAX_LIST - k == i;
+        bool is_listed = i >= 0 && i < LONG_LIST && i % 2 == 0;
+        for (int k = 1; k < LONG_LIST; k += 2) {
+            is_listed = is_listed || LONG_LIST - k == i;
         }
         rows_check_one(NULL, (struct ref_text){strings.text, strings.bytes}, &message,
                        is_listed ? ROW_TRUE : ROW_FALSE);
@@ -702,7 +700,7 @@ int main(int argc, char **argv) {
         TEST(test_endless_nesting_is_refused),
         TEST(test_endless_chains_are_refused),
         TEST(test_many_long_strings_in_another_case),
-        TEST(test_limit_of_in_lists),
+        TEST(test_only_the_length_limits_an_in_list),
         TEST(test_long_in_lists_find_each_literal),
         TEST(test_limit_of_like_patterns),
         TEST(test_patterns_made_to_blow_up),

@@ -30,7 +30,7 @@ static void test_limits_of_the_language(void) {
         const char *name;
         char *good, *bad;
     } rows[] = {
-        {"4096 bytes", repeat("t?x=", "y", 4094, ""), repeat("t?x=", "y", 4095, "")},
+        {"16384 bytes", repeat("t?x=", "y", 16382, ""), repeat("t?x=", "y", 16383, "")},
         {"512 operators, kv", repeat("t?a=1", "&a=1", 511, ""), repeat("t?a=1", "&a=1", 512, "")},
         {"512 operators, sql", repeat("t?sql:a", " OR a", 512, ""),
          repeat("t?sql:a", " OR a", 513, "")},
@@ -41,8 +41,8 @@ static void test_limits_of_the_language(void) {
         {"nesting of NOT", repeat("t?sql:", "NOT ", 200, "a"), repeat("t?sql:", "NOT ", 201, "a")},
         {"nesting of signs", repeat("t?sql:5 < ", "- ", 200, "a"),
          repeat("t?sql:5 < ", "- ", 201, "a")},
-        {"IN list", repeat("t?sql:a IN (1", ",1", 255, ")"),
-         repeat("t?sql:a IN (1", ",1", 256, ")")},
+        {"IN list", repeat("t?sql:a IN (1", ",1", 8186, ")"),
+         repeat("t?sql:a IN (1", ",1", 8187, ")")},
         {"LIKE", repeat("t?sql:a LIKE '%", "_", 64, "%'"),
          repeat("t?sql:a LIKE '%", "_", 65, "%'")},
     };

@@ -283,6 +283,7 @@ def sets_of_subscriptions() -> Iterator[tuple[str, dict[str, list[str]]]]:
             for more in (0, 1)
             for text in [
                 '.v!=' + 'x' * (4092 + more),
+                '.v!=' + 'x' * (16380 + more),
                 'tag:' + '||'.join(['a'] * (512 + more)),
                 'sql:' + '(' * (200 + more) + '.v>30' + ')' * (200 + more),
                 'sql:.v IN (' + ','.join(['31'] * (256 + more)) + ')',
