@@ -19,7 +19,20 @@ from pathlib import Path
 from random import Random
 from statistics import mean
 
-from lib.devices import WORDS, batch, escaped_batch, frigate, metrics, mixed_batch, nested_batch, ttn, zigbee
+from lib.devices import (
+    WORDS,
+    batch,
+    escaped_batch,
+    frigate,
+    metrics,
+    mixed_batch,
+    nested_batch,
+    rows,
+    samples,
+    track,
+    ttn,
+    zigbee,
+)
 from lib.rig import ROOT, Mosquitto, prepare, publication
 from lib.times import record
 from sparkplug import FORMATS
@@ -77,6 +90,10 @@ LOADS = {
     'ttn': Load(ttn, ['.uplink_message.decoded_payload.temperature>90']),
     'ttn-any': Load(ttn, ['.uplink_message.rx_metadata[*].rssi>-63']),
     'frigate': Load(frigate, ['.after.score>0.9']),
+    'samples': Load(samples, PATH),
+    'integers': Load(partial(samples, least=0), PATH),
+    'track': Load(track, PATH),
+    'rows': Load(rows, PATH),
     'path': Load(batch, PATH),
     'path-x10': Load(partial(batch, n=1500), PATH),
     'path-60k': Load(partial(batch, n=880), PATH),

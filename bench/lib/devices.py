@@ -107,6 +107,22 @@ def frigate(r: Random) -> bytes:
     return json.dumps({'before': state(), 'after': state(), 'type': r.choice(['new', 'update', 'end'])}).encode()
 
 
+def samples(r: Random, least: int = -2000) -> bytes:
+    """3,000 readings of a vibration sensor."""
+    return encode({'load': real(r), 'samples': [r.randint(least, 2000) for _ in range(3000)]})
+
+
+def track(r: Random) -> bytes:
+    """800 positions of a vehicle, as in GeoJSON."""
+    points = [[round(r.uniform(-74.1, -73.9), 6), round(r.uniform(40.6, 40.9), 6)] for _ in range(800)]
+    return encode({'load': real(r), 'type': 'LineString', 'coordinates': points})
+
+
+def rows(r: Random) -> bytes:
+    """A table whose rows only begin with numbers."""
+    return encode({'load': real(r), 'rows': [[NOW_MS + i, real(r), r.choice(['ok', None])] for i in range(400)]})
+
+
 def batch(
     r: Random,
     n: int = 150,

@@ -318,6 +318,46 @@ static void test_json_agrees_with_jansson_on_random_documents(void) {
     CHECK(n_valid > n / 10 && n_valid < n - n / 10, "%zu of %zu are JSON", n_valid, n);
 }
 
+static void add_numbers(struct writer *writer, unsigned depth) {
+    static const char *const numbers[] = {
+        "0", "-0", "7", "-12", "0.5", "-73.985428", "1e3", "-1.5E-3", "123456789012.1234567891"};
+    add(writer, "[");
+    for (size_t i = 0, n = test_random(writer->state) % 5; i < n; i++) {
+        const uint64_t kind = test_random(writer->state) % 16;
+        add(writer, i == 0 ? "" : ",");
+        add_space(writer);
+        if (kind == 0) {
+            add_value(writer, 4);
+        } else if (kind < 6 && depth < 4) {
+            add_numbers(writer, depth + 1);
+        } else {
+            ADD_ONE_OF(writer, numbers);
+        }
+        add_space(writer);
+    }
+    add(writer, "]");
+}
+
+/* No path reads "z", so the reader takes its shortcut there, and must go on correctly from wherever that stops. */
+static void test_json_agrees_with_jansson_on_arrays_of_numbers(void) {
+    enum { N = 20000 };
+    uint64_t state = test_seed();
+    size_t n_valid = 0;
+    static struct writer writer;
+    for (size_t i = 0; i < N; i++) {
+        writer = (struct writer){.state = &state};
+        add(&writer, "{\"z\":");
+        add_numbers(&writer, 0);
+        add(&writer, ",\"a\":1}");
+        damage(&writer);
+        bool is_json = false;
+        const char *wrong = json_disagreement(writer.text, writer.bytes, &is_json);
+        REQUIRE(wrong == NULL, "%s: %.*s", wrong, (int)writer.bytes, writer.text);
+        n_valid += is_json;
+    }
+    CHECK(n_valid > N / 10 && n_valid < N - N / 10, "%zu are JSON", n_valid);
+}
+
 /* ---- limits ----------------------------------------------------------------------------------------------------- */
 
 static void check_repeated(const char *start, const char *repeated, size_t n, const char *end,
@@ -391,6 +431,7 @@ int main(int argc, char **argv) {
         TEST(test_json_has_any_byte_at_any_place),
         TEST(test_json_has_no_nul),
         TEST(test_json_agrees_with_jansson_on_random_documents),
+        TEST(test_json_agrees_with_jansson_on_arrays_of_numbers),
         TEST(test_json_reads_what_is_made_to_be_slow),
         TEST(test_json_reads_the_end_of_an_object_with_thousands_of_names),
     };
