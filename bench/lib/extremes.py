@@ -308,6 +308,35 @@ def peak_mb(broker: Mosquitto) -> float:
     return int(status.split('VmHWM:')[1].split()[0]) / 1024
 
 
+def long_filters(arguments: argparse.Namespace) -> float:
+    """One client has 1,000 filters with the longest IN lists. The pause is that of one SUBSCRIBE, or of one message."""
+    pauses = []
+    lists = {'symbols': ','.join(f"'S{i}'" for i in range(2180)), 'digits': ','.join('1' * 8180)}
+    for (name, values), is_indexed in product(lists.items(), (False, True)):
+        with ExitStack() as stack:
+            topic = 't/%2B' if is_indexed else 't/{0}'
+            config = {'indexed': ['t/+']} if is_indexed else None
+            broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, (), config, ['persistence true'])
+            clients = range(2 if arguments.smoke else 1000)
+            client, before_mb, waits = broker.connect('reader', persistent=True), broker.memory_mb(), []
+            for n in clients:
+                if is_indexed and n > 0:  # a client has only one filter on a topic filter
+                    client.close()
+                    client = broker.connect(f'reader{n}', persistent=True)
+                start = broker.cpu_us()
+                client.subscribe([f'{topic}?sql:.s IN ({{0}},{values})'.format(n + 2)])
+                waits.append(broker.cpu_us() - start)
+            subscribe_ms, used_mb = statistics.median(waits) / 1000, broker.memory_mb() - before_mb
+            message_ms = max(broker.publish([message('t/2', {'s': 0})]) for _ in range(30)) / 1000
+            print(
+                f"{max(subscribe_ms, message_ms):7.1f}  {name}{', indexed' * is_indexed}: SUBSCRIBE {subscribe_ms:.1f} ms, "
+                f'{used_mb:.0f} MB, restart {broker.restart() / 1e6:.1f} s',
+                flush=True,
+            )
+            pauses += [subscribe_ms, message_ms]
+    return max(pauses)
+
+
 def large_mean(arguments: argparse.Namespace) -> float:
     """An interval ends for 4,000 subscribers, and each gets its mean in a message of 60 KB."""
     n, every = (20, '1s') if arguments.smoke else (4000, '3s')
@@ -579,6 +608,7 @@ EXTREMES = {
     'shared-work': (shared_work, 1200),
     'untrusted': (untrusted, 470),
     'filter-changes': (filter_changes, 0.013),
+    'long-filters': (long_filters, 10),
     'large-mean': (large_mean, 33),
     'new-rule': (new_rule, 130),
     'greedy-user': (greedy_user, 110),
