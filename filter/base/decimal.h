@@ -9,8 +9,8 @@
 
 enum { SF_DECIMAL_DIGITS = 19 }; /* this many always fit into 64 bits */
 
-/* 1e0 to 1e15. They are exact. */
-extern const double sf_powers_of_ten[16];
+/* 1e0 to 1e18. They are exact. */
+extern const double sf_powers_of_ten[SF_DECIMAL_DIGITS];
 
 /* The double nearest to digits * 10^exponent. False: ask strtod. That happens for about one number in 400, which is too
  * close to the middle between two doubles, and for 0 and numbers outside the range of normal doubles. On processors

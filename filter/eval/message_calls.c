@@ -143,8 +143,24 @@ bool sf_message_call_text(struct sf_message *message, uint32_t slot, struct sf_t
 static inline struct sf_number run_number_stages(struct sf_message *message, uint32_t slot,
                                                  const struct sf_call *call,
                                                  struct sf_call_text at) {
-    return sf_call_number(call, at.stage, in_its_case(message, slot, at),
-                          call->reader->reads_clock ? now_us(message) : 0, message->is_fresh);
+    const struct sf_text seen = in_its_case(message, slot, at);
+    struct sf_number number = sf_call_number(
+        call, at.stage, seen, call->reader->reads_clock ? now_us(message) : 0, message->is_fresh);
+    if (number.kind == SF_NUMBER_DIGITS) { /* `seen` may be a copy that does not last */
+        number.digits = at.text.data + (number.digits - seen.data);
+    }
+    return number;
+}
+
+/* A rank cannot hold an integer beyond 64 bits, so this result also has a text: its part of the argument. */
+static void set_large_integer(struct sf_message *message, uint32_t slot, struct sf_number number) {
+    struct sf_text text = sf_digits_of(number);
+    while (number.n_digits < 0 && text.data[0] != '-') {
+        text = (struct sf_text){text.data - 1, text.bytes + 1};
+    }
+    sf_value_set_text(&message->values[slot], text, 0);
+    sf_value_set_number(&message->values[slot], number);
+    message->texts[slot] = text.data;
 }
 
 /* Remember to empty the slot of a function: after the message, or after the present element. */
@@ -195,7 +211,9 @@ __attribute__((noinline)) void sf_message_calculate(struct sf_message *message, 
         at.text.bytes = 0;
     }
     const struct sf_number number = run_number_stages(message, slot, call, at);
-    if (number.kind != SF_NUMBER_NONE) {
+    if (number.kind == SF_NUMBER_DIGITS) {
+        set_large_integer(message, slot, number);
+    } else if (number.kind != SF_NUMBER_NONE) {
         sf_value_set_number(&message->values[slot], number);
         message->values[slot].bytes = SF_ABSENT;
     } else if (reader->may_be_meant != NULL && reader->may_be_meant(at.text)) {

@@ -29,7 +29,7 @@ struct sf_operator {
     bool (*test)(struct sf_text text, struct sf_text operand);
     bool is_search; /* `test` may have to search a long text */
     /* ARITHMETIC */
-    struct sf_number (*calculate)(struct sf_number left, struct sf_number right);
+    void (*calculate)(struct sf_term *left, const struct sf_term *right);
 };
 
 /* Whether it is written like a function of its operands, as BIT(x, n) is. */

@@ -7,6 +7,8 @@
 
 #include "filter/parse/parse.h"
 
+#define SF_QUOTE_LARGE_ID "to test an ID with =, <> or IN, put it in single quotes"
+
 enum sf_token_type {
     SF_TOKEN_END,
     SF_TOKEN_FIELD,  /* field */
