@@ -10,13 +10,14 @@ import resource
 import statistics
 import subprocess
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 
 from lib.devices import room_state
 from lib.rig import ROOT, compact, instructions
 
 LINES, ROUNDS = 30_000, 15
-COUNTED = {'grep/plain': '.battery>=0', 'grep/resolve': 'becomes&resolve&.battery<50'}
+COUNTED = {'grep/plain': '.battery>=0', 'grep/resolve': 'becomes&resolve&.battery<50', 'grep/properties': 'site=north'}
 
 
 def cpu_of_children_ms() -> float:
@@ -34,9 +35,16 @@ def measure_ms(command: list[str], log: Path) -> float:
     return cpu_of_children_ms() - before
 
 
-def write_log(folder: str, n_lines: int) -> Path:
+def record(number: int) -> object:
+    """As mosquitto_sub -F %j prints it, with three User Properties."""
+    properties = [{'site': 'north'}, {'tenant': 'acme'}, {'device': f'd{number}'}]
+    payload = compact(room_state(number)).decode()
+    return {'topic': 't', 'payloadlen': len(payload), 'properties': {'user-properties': properties}, 'payload': payload}
+
+
+def write_log(folder: str, n_lines: int, line: Callable[[int], object] = room_state) -> Path:
     log = Path(folder, 'log')
-    log.write_bytes(b''.join(compact(room_state(i)) + b'\n' for i in range(n_lines)))
+    log.write_bytes(b''.join(compact(line(i)) + b'\n' for i in range(n_lines)))
     return log
 
 
@@ -44,8 +52,9 @@ def count(tool: str) -> dict[str, float]:
     """For budget.py: the instructions for each line."""
     n_lines, counted = 5000, {}
     with tempfile.TemporaryDirectory() as folder:
-        log, report = write_log(folder, n_lines), Path(folder, 'report')
+        report = Path(folder, 'report')
         for name, expression in COUNTED.items():
+            log = write_log(folder, n_lines, record if name == 'grep/properties' else room_state)
             callgrind = ['valgrind', '--tool=callgrind', f'--callgrind-out-file={report}']
             subprocess.run([*callgrind, tool, 'grep', expression, log], capture_output=True, check=True)
             counted[name] = instructions(report) / n_lines

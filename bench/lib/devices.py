@@ -107,6 +107,13 @@ def frigate(r: Random) -> bytes:
     return json.dumps({'before': state(), 'after': state(), 'type': r.choice(['new', 'update', 'end'])}).encode()
 
 
+def quote(r: Random) -> bytes:
+    """Of a market-data feed."""
+    cents = r.randrange(1000, 50000)
+    ask = cents + r.randint(1, 9)
+    return encode({'id': r.getrandbits(64), 'bid': cents / 100, 'ask': ask / 100, 'size': r.randrange(5000)})
+
+
 def samples(r: Random, least: int = -2000) -> bytes:
     """3,000 readings of a vibration sensor."""
     return encode({'load': real(r), 'samples': [r.randint(least, 2000) for _ in range(3000)]})

@@ -309,31 +309,26 @@ def peak_mb(broker: Mosquitto) -> float:
 
 
 def long_filters(arguments: argparse.Namespace) -> float:
-    """One client has 1,000 filters with the longest IN lists. The pause is that of one SUBSCRIBE, or of one message."""
-    pauses = []
+    """What each filter with the longest IN list costs. The pause is that of one SUBSCRIBE, or of a message for one filter."""
+    n_filters, pauses = 2 if arguments.smoke else 100, []
     lists = {'symbols': ','.join(f"'S{i}'" for i in range(2180)), 'digits': ','.join('1' * 8180)}
     for (name, values), is_indexed in product(lists.items(), (False, True)):
         with ExitStack() as stack:
-            topic = 't/%2B' if is_indexed else 't/{0}'
-            config = {'indexed': ['t/+']} if is_indexed else None
+            config = {'indexed': [f't/{i}' for i in range(n_filters)]} if is_indexed else None
             broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, (), config, ['persistence true'])
-            clients = range(2 if arguments.smoke else 1000)
-            client, before_mb, waits = broker.connect('reader', persistent=True), broker.memory_mb(), []
-            for n in clients:
-                if is_indexed and n > 0:  # a client has only one filter on a topic filter
-                    client.close()
-                    client = broker.connect(f'reader{n}', persistent=True)
-                start = broker.cpu_us()
-                client.subscribe([f'{topic}?sql:.s IN ({{0}},{values})'.format(n + 2)])
-                waits.append(broker.cpu_us() - start)
-            subscribe_ms, used_mb = statistics.median(waits) / 1000, broker.memory_mb() - before_mb
-            message_ms = max(broker.publish([message('t/2', {'s': 0})]) for _ in range(30)) / 1000
+            client = broker.connect('reader', persistent=True)
+            before_mb, start = broker.memory_mb(), broker.cpu_us()
+            for i in range(n_filters):
+                client.subscribe([f't/{i}?sql:.s IN ({i + 2},{values})'])
+            subscribe_ms = (broker.cpu_us() - start) / 1000 / n_filters
+            kb = (broker.memory_mb() - before_mb) * 1024 / n_filters
+            message_ms = max(broker.publish([message('t/0', {'s': 0})]) for _ in range(30)) / 1000
+            pauses.append(max(subscribe_ms, message_ms))
             print(
-                f"{max(subscribe_ms, message_ms):7.1f}  {name}{', indexed' * is_indexed}: SUBSCRIBE {subscribe_ms:.1f} ms, "
-                f'{used_mb:.0f} MB, restart {broker.restart() / 1e6:.1f} s',
+                f"{pauses[-1]:7.1f}  {name}{', indexed' * is_indexed}: SUBSCRIBE {subscribe_ms:.1f} ms, {kb:.0f} kB, "
+                f'{broker.restart() / 1000 / n_filters:.1f} ms at a restart',
                 flush=True,
             )
-            pauses += [subscribe_ms, message_ms]
     return max(pauses)
 
 
