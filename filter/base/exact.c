@@ -111,12 +111,17 @@ double sf_exact_divide(double left, double right) {
     }
     double quotient = (double)a / (double)b;
     const int places = places_for(quotient);
-    if (!to_digits(quotient, places, &digits)) {
+    const bool looks_short = to_digits(quotient, places, &digits);
+    const int64_t error =
+        looks_short ? difference_of_products(a, power_of_ten(places), digits, b) : 0;
+    if (looks_short && error == 0) {
         return quotient;
     }
+    if (fabs(quotient) < 1e-4) {
+        return (double)NAN; /* it could pass for a decimal with 15 digits and more than 18 places */
+    }
     /* A rounded quotient must not pass for a short decimal, so take the next double on the side of the exact one. */
-    const int64_t error = difference_of_products(a, power_of_ten(places), digits, b);
-    if (error != 0) {
+    if (looks_short) {
         const uint64_t bits =
             (error < 0) == (a < 0) ? bits_of(quotient) + 1 : bits_of(quotient) - 1;
         memcpy(&quotient, &bits, sizeof quotient);

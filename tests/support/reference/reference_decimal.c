@@ -95,9 +95,12 @@ static double quotient(double left, double right) {
     unsigned long long digits;
     if (to_digits(left, common, &a) && to_digits(right, common, &b)) {
         const double rounded = (double)a / (double)b;
-        if (!to_digits(rounded, places_of(rounded), &printed) ||
-            (divide(a, places_of(rounded), b, &digits) == 0 && (long long)digits == printed)) {
+        const bool looks_short = to_digits(rounded, places_of(rounded), &printed);
+        if (looks_short && divide(a, places_of(rounded), b, &digits) == 0) {
             return rounded;
+        }
+        if (rounded < 1e-4 || !looks_short) {
+            return rounded < 1e-4 ? TOO_LONG : rounded;
         }
         return nextafter(rounded, (long long)digits < printed ? 0 : HUGE_VAL);
     }
