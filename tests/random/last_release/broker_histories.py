@@ -282,11 +282,10 @@ def sets_of_subscriptions() -> Iterator[tuple[str, dict[str, list[str]]]]:
             filtered('d/0', text)
             for more in (0, 1)
             for text in [
-                '.v!=' + 'x' * (4092 + more),
-                '.v!=' + 'x' * (16380 + more),
+                '.v!=' + 'x' * (16381 if more else 4092),
                 'tag:' + '||'.join(['a'] * (512 + more)),
                 'sql:' + '(' * (200 + more) + '.v>30' + ')' * (200 + more),
-                'sql:.v IN (' + ','.join(['31'] * (256 + more)) + ')',
+                'sql:.v IN (' + ','.join(['31'] * 256) + ')',
                 "sql:.v LIKE '%" + '_' * (64 + more) + "%'",
                 'sql:' + ' OR '.join(f".v LIKE '%{i}%'" for i in range(16 + more)),
                 '.v' * (32 + more) + '=1',
@@ -295,6 +294,8 @@ def sets_of_subscriptions() -> Iterator[tuple[str, dict[str, list[str]]]]:
             ]
         ]
     }
+    yield 'a filter of 16,384 bytes', {'c': [filtered('d/0', '.v!=' + 'x' * 16380)]}
+    yield 'a list of 257 values', {'c': [filtered('d/0', 'sql:.v IN (' + ','.join(['31'] * 257) + ')')]}
     yield 'filters of a client', {'c': [filtered(f'd/{i}') for i in range(1010)]}
     yield 'searches of a client', {'c': [filtered(f'd/{i}', f"sql:.v LIKE '%1%' OR .v = {i}") for i in range(70)]}
     yield 'operators of a client', {
