@@ -4,68 +4,105 @@
 
 #include <string.h>
 
-/* Parts are usually shorter than this, and memmem takes longer to start than to compare so many bytes. */
-enum { SHORT_PART = 16 };
+/* So many bytes are searched between two calls of memmem, which takes long to start. */
+enum { NEAR_BYTES = 128 };
 
 /* The first piece that is searched from the end. Each further one is twice as long. */
-enum { FIRST_PIECE = 32 };
+enum { FIRST_PIECE = 16 };
 
-/* The first separator in the bytes from `at` to `end`. NULL: there is none. */
-static inline const char *find(const char *at, const char *end, struct sf_text separator) {
-    const size_t last = separator.bytes - 1;
-    for (size_t i = 0; i < SHORT_PART; i++, at++) {
-        if ((size_t)(end - at) <= last) {
-            return NULL;
-        }
-        if (at[0] == separator.data[0] && at[last] == separator.data[last] &&
-            (last < 2 || memcmp(at, separator.data, last) == 0)) {
-            return at;
-        }
+struct separator {
+    struct sf_text text;
+    uint64_t word; /* its bytes, with the last one lowest */
+    uint64_t mask; /* of the bytes in `word`; 0: it is too long for a word */
+};
+
+static struct separator separator_of(struct sf_text text) {
+    struct separator separator = {text};
+    for (size_t i = 0; i < text.bytes && text.bytes <= SF_SHORT_SEPARATOR; i++) {
+        separator.word = separator.word << 8 | (unsigned char)text.data[i];
+        separator.mask = separator.mask << 8 | 0xFF;
     }
-    return memmem(at, (size_t)(end - at), separator.data, separator.bytes);
+    return separator;
+}
+
+/* `skip` for a separator that fits into a word. No branch depends on the text, because the lengths of parts are
+ * unpredictable. */
+static uint64_t skip_short(const char **at, const char *end, const struct separator *separator,
+                           uint64_t n) {
+    const char *next = *at;
+    uint64_t window = 0;
+    uint64_t n_found = 0;
+    size_t unmatched = 0; /* the bytes since the last separator */
+    while (next < end && n_found < n) {
+        window = window << 8 | (unsigned char)*next++;
+        unmatched++;
+        const size_t is_found = (size_t)((window & separator->mask) == separator->word) &
+                                (size_t)(unmatched >= separator->text.bytes);
+        n_found += is_found;
+        unmatched &= is_found - 1;
+    }
+    *at = next - unmatched;
+    return n_found;
 }
 
 /* Move `at` past at most `n` separators. Returns how many there were. */
-static uint64_t skip(const char **at, const char *end, struct sf_text separator, uint64_t n) {
-    const char *rest = *at;
-    const char *found = NULL;
+static uint64_t skip(const char **at, const char *end, const struct separator *separator,
+                     uint64_t n) {
+    const struct sf_text text = separator->text;
     uint64_t n_found = 0;
-    while (n_found < n && (found = find(rest, end, separator)) != NULL) {
-        rest = found + separator.bytes;
+    while (n_found < n) {
+        if (separator->mask != 0) {
+            const char *near = end - *at > NEAR_BYTES ? *at + NEAR_BYTES : end;
+            n_found += skip_short(at, near, separator, n - n_found);
+            if (n_found == n || near == end) {
+                break;
+            }
+        }
+        const char *found = memmem(*at, (size_t)(end - *at), text.data, text.bytes);
+        if (found == NULL) {
+            break;
+        }
+        *at = found + text.bytes;
         n_found++;
     }
-    *at = rest;
     return n_found;
 }
 
 /* The part after the first `n` separators from `at` on. */
-static struct sf_text part_after(const char *at, const char *end, struct sf_text separator,
+static struct sf_text part_after(const char *at, const char *end, const struct separator *separator,
                                  uint64_t n) {
     if (n > 0 && skip(&at, end, separator, n) < n) {
         return (struct sf_text){0};
     }
-    const char *found = find(at, end, separator);
-    return (struct sf_text){at, (size_t)((found == NULL ? end : found) - at)};
+    const char *next = at;
+    if (skip(&next, end, separator, 1) == 1) {
+        end = next - separator->text.bytes;
+    }
+    return (struct sf_text){at, (size_t)(end - at)};
 }
 
-/* Whether the separator occurs across `offset`. If not, cutting from there finds the same separators as cutting from the
- * start of the text. */
-static bool spans(struct sf_text text, size_t offset, struct sf_text separator) {
-    const size_t reach = separator.bytes - 1;
-    const size_t from = offset > reach ? offset - reach : 0;
-    const size_t to = text.bytes - offset > reach ? offset + reach : text.bytes;
-    return offset > 0 && reach > 0 && find(text.data + from, text.data + to, separator) != NULL;
+/* Where the first separator begins that reaches across `offset`. `offset` if there is none: then cutting from there finds
+ * the same separators as cutting from the start of the text. */
+static size_t before_separator(struct sf_text text, size_t offset,
+                               const struct separator *separator) {
+    const size_t reach = separator->text.bytes - 1;
+    const char *from = text.data + (offset > reach ? offset - reach : 0);
+    const char *to = text.data + (text.bytes - offset > reach ? offset + reach : text.bytes);
+    const bool is_found = offset > 0 && reach > 0 && skip(&from, to, separator, 1) == 1;
+    return is_found ? (size_t)(from - text.data) - separator->text.bytes : offset;
 }
 
-/* The part after the separator `n` from the end, or the first part if one separator is lacking. There is no memmem that
- * runs backwards, so this counts the separators in one piece after the other. */
-static struct sf_text part_from_end(struct sf_text text, struct sf_text separator, uint64_t n) {
+/* Part `n`, counted from 1 at the end. There is no memmem that runs backwards, so this counts the separators in one
+ * piece after the other. */
+static struct sf_text part_from_end(struct sf_text text, const struct separator *separator,
+                                    uint64_t n) {
     const char *end = text.data + text.bytes;
     size_t uncounted = text.bytes;
     for (size_t piece = FIRST_PIECE; uncounted > 0; piece *= 2) {
-        const size_t start = uncounted > piece ? uncounted - piece : 0;
-        if (spans(text, start, separator)) {
-            continue;
+        const size_t start =
+            before_separator(text, uncounted > piece ? uncounted - piece : 0, separator);
+        if (before_separator(text, start, separator) != start) {
+            continue; /* separators overlap here, so only an earlier start tells which of them cut */
         }
         const char *after_last = text.data + start;
         const uint64_t n_found = skip(&after_last, text.data + uncounted, separator, UINT64_MAX);
@@ -80,6 +117,7 @@ static struct sf_text part_from_end(struct sf_text text, struct sf_text separato
 }
 
 struct sf_text sf_split_part(struct sf_text text, struct sf_text separator, int64_t n) {
-    return n < 0 ? part_from_end(text, separator, -(uint64_t)n)
-                 : part_after(text.data, text.data + text.bytes, separator, (uint64_t)n - 1);
+    const struct separator prepared = separator_of(separator);
+    return n < 0 ? part_from_end(text, &prepared, -(uint64_t)n)
+                 : part_after(text.data, text.data + text.bytes, &prepared, (uint64_t)n - 1);
 }

@@ -97,23 +97,26 @@ static inline struct sf_call_text run_text_stages(struct sf_message *message, ui
                                                   const struct sf_call *call,
                                                   struct sf_text argument) {
     struct sf_call_text at = {call->stages, argument};
+    struct sf_text seen = {0}; /* at.text in its letter case; without data: not converted yet */
     for (; at.stage < call->stages + call->n_stages; at.stage++) {
         const struct sf_function *function = at.stage->function;
         if (function->letters != 0) {
             at.letters = function->letters;
+            seen.data = NULL;
             continue;
         }
         if (function->part_of == NULL) {
             return at;
         }
         at.text.data = at.text.data == NULL ? "" : at.text.data; /* an empty part is not missing */
-        /* Another letter case has the same offsets. */
-        const struct sf_text seen = in_its_case(message, slot, at);
+        seen = seen.data == NULL ? in_its_case(message, slot, at) : seen;
         const struct sf_text part = function->part_of(seen, at.stage->string, at.stage->integer);
         if (part.data == NULL) {
             return at;
         }
+        /* Another letter case has the same offsets. */
         at.text = (struct sf_text){at.text.data + (part.data - seen.data), part.bytes};
+        seen = part;
     }
     at.stage = NULL;
     return at;

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "filter/base/error.h"
+#include "filter/base/split.h"
 #include "filter/base/tzdata.h"
 #include "filter/parse/canonical.h"
 
@@ -105,6 +106,10 @@ static struct sf_node *apply_to_field(struct sf_parse *parse, struct sf_node *no
     }
     /* Each stage that reads a text is a search. sf_check counts the first one. */
     if (inner != NULL && sf_node_kind(node) == SF_KIND_NAME &&
+        !sf_parse_count_search(parse, node->start, node->bytes)) {
+        return NULL;
+    }
+    if (stage->function->part_of != NULL && stage->string.bytes > SF_SHORT_SEPARATOR &&
         !sf_parse_count_search(parse, node->start, node->bytes)) {
         return NULL;
     }

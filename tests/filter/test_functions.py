@@ -45,6 +45,7 @@ EXAMPLES = [
     ("SPLIT_PART(.t, '@', -9223372036854775808) IS NULL", 'a@b', TRUE),
     ("LOWER(SPLIT_PART(.t, '@', 2)) = 'büro'", 'desk@BÜRO', TRUE),
     ("SPLIT_PART(LOWER(.t), 'x', 2) = 'ü'", 'aXÜxb', TRUE),
+    ("SPLIT_PART(SPLIT_PART(UPPER(SPLIT_PART(.t, 'x', 2)), 'X', -1), 'A', 1) = 'Ü'", 'bxcXüabxd', TRUE),
     ("SPLIT_PART(LOWER(.t), 'x', 1) = ''", '', TRUE),
     ("NUMBER(SPLIT_PART(SPLIT_PART(.t, ' ', 2), '=', 2)) < 3.3", 'id=4 u=3.1V', TRUE),
     ('.t.abs = 1 AND abs IS NULL AND split_part IS NULL', {'abs': 1}, TRUE),
@@ -67,6 +68,7 @@ REFUSALS = [
     ('ABS(' * 9 + '.t' + ')' * 9 + ' = 1', 'at most 8 deep'),
     ('SPLIT_PART(' * 8 + '.t' + ", 'a', 1)" * 8 + " > '2026-06-01'", 'a comparison with a time adds EPOCH'),
     (' OR '.join(f"LOWER(SPLIT_PART(.t, 'a', {n})) = 'b'" for n in range(1, 10)), 'at most 16'),
+    (' OR '.join(f"SPLIT_PART(.t, 'ninebytes', {n}) = 'b'" for n in range(1, 10)), 'at most 16'),
 ]
 # fmt: on
 
@@ -92,9 +94,9 @@ def test_parts_are_those_of_python():
     """Texts of few letters are long enough for several pieces from the end, and have separators that overlap."""
     r = random.Random(SEED)
     for _ in range(50_000 if IS_LONG else 3000):
-        separator = r.choice(['a', 'aa', 'ab', 'aba', 'aaa', 'abab', 'a' * 20, 'ab' * 20 + 'a', 'äa'])
-        letters = r.choice([['a'], ['a', 'b'], ['a'] * 20 + ['b'], ['a'] + ['b'] * 40, [separator, 'a', 'ba']])
-        text = ''.join(r.choices(letters, k=r.choice([0, 1, 5, 31, 32, 33, 100, 700])))
+        separator = r.choice(['a', 'aa', 'ab', 'aba', 'aaa', 'abab', 'a' * 8, 'a' * 9, 'a' * 20, 'ab' * 20 + 'a', 'äa'])
+        letters = r.choice([['a'], ['a', 'b'], ['a'] * 20 + ['b'], ['a'] + ['b'] * 100, [separator, 'a', 'ba']])
+        text = ''.join(r.choices(letters, k=r.choice([0, 1, 5, 15, 16, 17, 129, 700])))
         parts = text.split(separator)
         n = r.choice([1, 2, r.randint(1, len(parts)), len(parts), len(parts) + 1]) * r.choice([1, -1])
         test = 'IS NULL' if abs(n) > len(parts) else f"= '{parts[n - 1 if n > 0 else n][:3000]}'"
