@@ -57,6 +57,39 @@ def test_each_form_works_with_the_index_in_a_prefix_and_after_a_restart():
         broker.restart()
 
 
+# ---- rules ----
+
+CONTAINERS = [{'to': ['a@b', 'c@secret']}, {'to': {'x': 'a@b', 'y': 'c@secret'}}, {'to': ['a']}, {'to': {'x': 'a'}}]
+
+# A rule, a message that it allows, and some that it denies.
+RULES = [
+    (f"{DOMAIN} <> 'secret'", {'to': 'a@b'}, [{'to': 'a@secret'}, {'to': 'a'}, *CONTAINERS]),
+    (f"{DOMAIN} NOT CONTAINS 'secret'", {'to': 'a@b'}, CONTAINERS),
+    (f"{DOMAIN} <> '{{}}'", {'to': 'a@b'}, CONTAINERS),
+    (f'{DOMAIN} IS NULL', {'to': 'a'}, CONTAINERS),
+    (f'LENGTH({DOMAIN}) < 20', {'to': 'a@b'}, CONTAINERS),
+    (f"LOWER({DOMAIN}) = SPLIT_PART($username, '@', 2)", {'to': 'x@Sales'}, [{'to': 'x@other'}, *CONTAINERS]),
+    ('ABS(.to - 1) < 2', {'to': 0}, [{'to': 3}, {'to': [0]}]),
+    ('FLOOR(.to / 10) IS NULL', {'to': 'none'}, [{'to': [90]}, {'to': {'n': 90}}]),
+    ('ABS(.to) IS NULL', {'to': 'none'}, [{'to': [90]}, {'to': {'n': 90}}]),
+    (
+        "NOT ANY(LOWER(.to[*]) = 'secret')",
+        {'to': ['a']},
+        [{'to': ['a', 'Secret']}, {'to': ['a', ['secret']]}, {'to': [{'is': 'secret'}]}],
+    ),
+    ("NOT ANY(SPLIT_PART(.to[*], '@', 2) CONTAINS 'secret')", {'to': ['a@b']}, [{'to': [['a@b', 'c@secret']]}]),
+]
+
+
+def test_no_array_or_object_gets_past_a_rule_under_a_function():
+    rules = [{'name': f'r{i}', 'topic': f't/{i}', 'read': rule} for i, (rule, _, _) in enumerate(RULES)]
+    broker = PluginBroker(config={'rules': rules})
+    reader = broker.add_client('reader', 't/#', user='ann@sales')
+    for i, (rule, allowed, denied) in enumerate(RULES):
+        broker.publisher.publish(f't/{i}', *map(encode, [*denied, allowed]), qos=1)
+        assert payloads(reader) == [encode(allowed)], rule
+
+
 # ---- alarms ----
 
 # A condition, a fault, messages that leave the incident open, and one that ends it.
@@ -108,7 +141,9 @@ NOTES = [
     ('ANY(AGE(.s[*]) < 60)', s(['2026-01-01T08:00:00']), '.s[*] has no time zone'),
     ("NUMBER(SPLIT_PART(.s, ';', 2)) > 5", s('a;1,250 kg'), 'a part of .s has a comma'),
     ("SPLIT_PART(.s, ';', 2) = 'ok'", s('a,ok'), '.s has too few parts for SPLIT_PART'),
-    ('ABS(.s) > 5', s('-7 kg'), 'FLOOR(NUMBER(.t))'),
+    ("SPLIT_PART(.s, ';', 2) > 5", s('a;7 kg'), "NUMBER(SPLIT_PART(.s, ';', 2))"),
+    ('.s[*] > 5', s(['7 kg']), 'inside ANY, NUMBER(.s[*])'),
+    ('ABS(.s) > 5', s('-7 kg'), 'NUMBER(.s) reads it'),
     ("ANY(LOWER(.s[*]) = 'Urgent')", s(['Urgent']), "ANY(LOWER(.s[*]) = 'urgent')"),
     ("SPLIT_PART(.s, ';', 3) IS NOT NULL", s('a;1', 'a;2'), None),
     ("SPLIT_PART(.s, ';', 2) > 5", s('a;1', 'a;unavailable', 'unavailable', 'a;7'), None),
