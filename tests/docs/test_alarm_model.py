@@ -194,9 +194,14 @@ RECIPES = {
         ([{'t': -18}], ['recovered']),
         ([{'t': 5, 'defrost': False}], ['firing']),
     ],
-    'becomes&resolve&where:sql:AGE(.ts) < 300&.t>55': [
-        ([Old(ts=3600, t=60), {'ts': 0, 't': 60}], []),
-        ([Old(ts=1, t=60)], ['firing']),
+    'becomes&resolve&where:sql:AGE(.ts) < 300 OR .t > 55&.t>55': [
+        ([Old(ts=3600, t=60)], ['firing']),
+        ([Old(ts=3600, t=20), {'ts': 0, 't': 20}], []),
+        ([Old(ts=240, t=20)], ['recovered']),
+    ],
+    'becomes:5m&resolve&where:sql:AGE(.ts) < 300&.t>55': [
+        ([Old(ts=3600, t=60), {'ts': 0, 't': 60}, 6], []),
+        ([Old(ts=1, t=60), 6], ['firing']),
         ([Old(ts=3600, t=20)], []),
         ([Old(ts=240, t=20)], ['recovered']),
     ],
