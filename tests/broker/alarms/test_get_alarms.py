@@ -39,6 +39,19 @@ def test_a_wait_keeps_the_message_that_has_a_value():
     assert payloads(site, after_s=11) == ['2']
 
 
+@pytest.mark.parametrize('form', ['t/%2B?{}', '?{}/t/+'])
+def test_a_start_that_waits_while_an_edit_ends_its_alarm_is_null(form):
+    old, new = (form.format(f'becomes&resolve&get:.v&.t>{limit}') for limit in (10, 20))
+    site = Site()
+    site.connect(old, window=1)
+    for device in range(4):
+        site.say({'t': 12, 'secret': 1}, topic=f't/{device}')
+    site.pager.subscribe(new, 1)
+    if form.startswith('?'):
+        site.pager.unsubscribe(old)
+    assert payloads(site) == ['null'] * 8
+
+
 def test_a_queued_alarm_is_null_after_a_restart():
     site = Site('t/1?becomes&get:.v&.leak=true')
     site.pager.leave()
