@@ -4,9 +4,10 @@
 #include <stdlib.h>
 
 #include "filter/eval/comparison.h"
+#include "filter/model/quality.h"
 
-enum { TOP_BYTES = sizeof ".metrics." - 1 };
-static const char tops[SF_N_METRIC_PARTS][TOP_BYTES + 1] = {".metrics.", ".quality."};
+enum { TOP_BYTES = sizeof "." SF_METRICS "." - 1 };
+static const char tops[SF_N_METRIC_PARTS][TOP_BYTES + 1] = {"." SF_METRICS ".", "." SF_QUALITY "."};
 
 static int compare_slots(const void *one, const void *other) {
     const struct sf_metric_field *a = one, *b = other;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "filter/eval/comparison.h"
+#include "filter/eval/implied_quality.h"
 #include "filter/eval/metrics.h"
 #include "filter/json/json_walk.h"
 
@@ -64,24 +65,10 @@ enum correction {
     CORRECTION_BAD_VALUE, /* it reads a bad value, so neither true nor false is evidence */
     /* The rest are for a comparison of one quality. */
     CORRECTION_EXCLUDES,   /* if it is false, it only excludes the reading. That is no evidence */
+    CORRECTION_NO_VALUE,   /* the metric is null, so its implied quality ends no fault */
     CORRECTION_UNREPORTED, /* the message lacks the metric */
     CORRECTION_FALSE,      /* it is false for the good quality that the JSON omits */
 };
-
-/* Whether a comparison would be false if the JSON had the 192 that it omits in `slot`. */
-static bool is_false_for_192(const struct sf_delivery *delivery,
-                             const struct sf_comparison *comparison, struct sf_message *message,
-                             uint32_t slot) {
-    const struct sf_value omitted = message->values[slot];
-    const struct sf_text code = sf_text_of("192");
-    message->texts[slot] = code.data;
-    sf_value_set_text(&message->values[slot], code, 0);
-    sf_message_forget_functions(message, slot);
-    const enum result result = sf_comparison_read(delivery, comparison, message, true);
-    message->values[slot] = omitted;
-    sf_message_forget_functions(message, slot);
-    return result == RESULT_FALSE;
-}
 
 static enum correction correct_quality(const struct sf_delivery *delivery,
                                        const struct sf_comparison *comparison,
@@ -99,11 +86,10 @@ static enum correction correct_quality(const struct sf_delivery *delivery,
         return metric == SF_METRIC_BAD || tests_null ? CORRECTION_EXCLUDES : CORRECTION_NONE;
     }
     if (metric != SF_METRIC_GOOD) {
-        return CORRECTION_EXCLUDES;
+        const bool is_implied = !tests_null && sf_message_implies(message, field->slot);
+        return is_implied ? CORRECTION_NO_VALUE : CORRECTION_EXCLUDES;
     }
-    const bool is_false =
-        tests_null ? sf_comparison_read(delivery, comparison, message, true) == RESULT_FALSE
-                   : is_false_for_192(delivery, comparison, message, field->slot);
+    const bool is_false = sf_comparison_read(delivery, comparison, message, true) == RESULT_FALSE;
     return is_false ? CORRECTION_FALSE : CORRECTION_NONE;
 }
 
@@ -161,6 +147,9 @@ void sf_metrics_correct_updates(const struct sf_delivery *delivery, struct sf_me
         case CORRECTION_EXCLUDES:
             update->doubtful |= if_false;
             break;
+        case CORRECTION_NO_VALUE:
+            update->kept |= if_false;
+            break;
         case CORRECTION_UNREPORTED:
             unreported[c->number / 64] |= bit;
             lacks_any = true;
@@ -181,10 +170,12 @@ void sf_metrics_correct_evidence(const struct sf_delivery *delivery, struct sf_m
         const size_t i = c->number / 64;
         const uint64_t bit = UINT64_C(1) << c->number % 64;
         const enum correction correction = correct(delivery, c, message);
+        const bool excludes =
+            correction == CORRECTION_EXCLUDES || correction == CORRECTION_NO_VALUE;
         if (correction == CORRECTION_FALSE) {
             evidence->refuted[i] |= bit & ~evidence->away[i];
         } else if (correction == CORRECTION_BAD_VALUE ||
-                   (correction == CORRECTION_EXCLUDES && (evidence->confirmed[i] & bit) == 0)) {
+                   (excludes && (evidence->confirmed[i] & bit) == 0)) {
             evidence->confirmed[i] &= ~bit;
             evidence->refuted[i] &= ~bit;
             evidence->away[i] |= bit;

@@ -4,6 +4,7 @@
  * condition, and then those of the delivery options. */
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
+#include "filter/eval/implied_quality.h"
 #include "filter/explain/notes.h"
 
 static uint32_t slot_at(const struct sf_filter *filter, size_t i) {
@@ -88,7 +89,8 @@ bool sf_filter_reads_property(const struct sf_filter *filter, struct sf_text nam
 /* An unreadable payload may have any field, and an empty list any member. An object in place of a list
  * has its own note. */
 static bool lacks(struct sf_message *message, uint32_t slot) {
-    if (sf_field_content(message, slot) != SF_CONTENT_MISSING) {
+    if (sf_field_content(message, slot) != SF_CONTENT_MISSING ||
+        sf_message_implies(message, slot)) {
         return false;
     }
     if (sf_fields_source(&message->schema->fields, slot) != SF_SOURCE_ELEMENTS) {

@@ -60,7 +60,7 @@ def check(expression, story):
         (f'becomes&resolve&{HOT}', 'T=91+ T=0@0 T=92+ T=20-'),  # the repeat has the same ID
         (f'becomes&resolve&by:5&{HOT}', 'T=91+ T=0@0 T=78 T=70-'),
         (f'becomes&resolve&{HOT_AND_GOOD}', 'T=91@0 T=91+ T=91@500 T=null@0 T=91@216 S=1 T=20-'),
-        (f'becomes&resolve&{HOT}&.quality.T>=192', 'T=91@216+ T=91@0 T=0@0 T=91 T=20-'),
+        (f'becomes&resolve&{HOT}&.quality.T>=192', 'T=91@216+ T=91@0 T=0@0 T=91+ T=20-'),
         (f'becomes&resolve&{HOT}&.quality.T=216', 'T=91@216+ T=91@0 T=20@216-'),
         (f'becomes&resolve&partial&{HOT}&.metrics.S>0', 'T=91 S=1+ S=0@0 T=0@0 S=0-'),
         (f'becomes&partial&{HOT}&.metrics.S>0', 'T=20,S=5 S=0@0 T=90+'),
@@ -117,6 +117,24 @@ def test_quality_can_be_watched(expression, story):
 )
 def test_partial_raises_no_alarm_with_an_excluded_reading(time, wait, condition, story):
     check(f'becomes{time}&partial&sql:{condition}', story.format(wait, wait))
+
+
+@pytest.mark.parametrize(
+    'expression, story',
+    [
+        (f'becomes&resolve&{HOT}&.quality.T=192', 'T=91@0 T=91+ T=0@0 S=1 restart T=20-'),
+        (f'becomes&resolve&where:.quality.T=192&{HOT}', 'T=91@0 T=91@192+ T=0@0 T=92 T=20-'),
+        (f'becomes:10s&{HOT}&.quality.T=192', 'T=91 restart T=0@0 wait+'),
+        (f'becomes&partial&{HOT}&.metrics.S>0&.quality.S=192', 'T=20,S=5 S=5@0 T=90 S=5+'),
+        ('becomes&resolve&sql:.quality.T IS DISTINCT FROM 192', 'DBIRTH:T=20 T=0@0+ T=20- T=21'),
+        ('becomes&resolve&sql:ABS(.quality.T - 200) > 60', 'T=20 T=0@0+ S=1 T=20-'),
+        (f'becomes&resolve&{FAILED}', 'T=0@0+ T=null T=0@0 T=20-'),
+        ('silent:10s&resolve&.quality.T=192', 'T=20 T=0@0 wait+ T=0@0 S=1 T=20-'),
+        ('silent:10s&resolve', 'T=20 wait+ T=0@0-'),  # the node is alive
+    ],
+)
+def test_an_alarm_can_ask_for_good_quality(expression, story):
+    check(expression, story)
 
 
 def test_other_topics_have_no_quality():
