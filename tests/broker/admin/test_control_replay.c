@@ -216,6 +216,8 @@ static void test_the_hint_comes_from_any_message(void) {
         {"changed:battery", "online|" WITH("battery"),
          "the message has no User Property battery; its payload has .battery"},
         {".battery<20", WITH("Battery") "|" WITH("battery"), ""},
+        {"sql:EXISTS(.battery)", WITH("Battery"), "the payload has no .battery; it has .Battery"},
+        {"sql:EXISTS(.battery)", WITH("other"), ""},
         {".battery<90&.battery>1", WITH("Battery") "|" WITH("battery"), ""},
     };
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");

@@ -53,7 +53,7 @@ def test_each_spelling_in_the_note_on_a_slash_works():
         client.leave()
 
 
-@pytest.mark.parametrize('text', ["t?sql:.\"a%2Fb\" > 1", "t?becomes&where:sql:.pair = 'a%2Fb'&.v>1"])
+@pytest.mark.parametrize('text', ['t?sql:."a%2Fb" > 1', "t?becomes&where:sql:.pair = 'a%2Fb'&.v>1"])
 def test_a_slash_in_a_name_or_a_selector(text):
     assert tool('check', '--subscription', text).stderr.count(SLASH) == 1
 

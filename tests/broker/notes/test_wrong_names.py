@@ -104,6 +104,10 @@ def test_a_rare_field_is_no_mistake(topic_filter):
         assert site.play(expression, sixty(messages), topic_filter)[1] == [], expression
 
 
+def test_match_names_a_string_in_place_of_a_list():
+    assert '.tags is a string' in tool('match', '.tags[*]=a', '--payload', json.dumps({'tags': '["a"]'})).stderr
+
+
 def test_a_late_line_with_the_field_cancels_the_note_of_grep():
     assert grep('sql:NOT EXISTS(.error)', [{'errors': 0}] * 600 + [{'error': 1}])[1] == []
 
