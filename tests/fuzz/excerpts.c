@@ -2,6 +2,7 @@
 #include "tests/fuzz/excerpts.h"
 
 #include "filter/base/hash.h"
+#include "filter/base/like.h"
 #include "filter/json/path.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -68,6 +69,13 @@ static json_t *add_step(struct trial *trial, json_t *value, struct sf_buffer *pa
     struct sf_text name = {"f7", 2};
     const bool is_list = json_is_array(value);
     json_t *item = is_list ? json_array_get(value, 0) : draw_member(trial, value, &name);
+    if (below(trial, 8) == 0 && !sf_has(sf_buffer_text(path), SF_INNER)) {
+        sf_buffer_add_string(path, SF_INNER);
+    }
+    if (below(trial, 8) == 0) {
+        sf_buffer_add_string(path, path->bytes == 0 ? SF_PAYLOAD "[]" : "[]");
+        return item;
+    }
     if (below(trial, 2) == 0 && add_selector(trial, item, path)) {
         return item;
     }
@@ -117,7 +125,8 @@ static struct sf_text describe(struct trial *trial, const struct sf_filter *filt
     (void)sf_message_set_payload(message, json.data, json.bytes);
     require(trial, sf_explain(filter, message, add_text, &out, &truth) == SF_OK, "out of memory");
     sf_buffer_print(&out, "%d %d", truth, sf_repeated_name(filter, message) != NULL);
-    if (strstr(sf_filter_text(filter, NULL), "[*]") == NULL) {
+    const struct sf_text text = sf_text_of(sf_filter_text(filter, NULL));
+    if (!sf_has(text, "[*]") && !sf_has(text, "[]")) {
         (void)sf_read_text(message, sf_filter_field(filter, 0), &json.data, &json.bytes);
         sf_buffer_add(&out, json.data, json.bytes);
     }

@@ -74,6 +74,10 @@ WRONG = {
     '.many[mode:run].on=true':          'it has RUN',
     '.many[count:1].cuont=1':           'it has count',
     '.extra.by_id.7.cuont=1':           'it has count',
+    '.extra.by_id[].cuont=1':           'it has count',
+    '.many[].cuont=1':                  'it has count',
+    '.sub[json].cuont=1':               'it has count',
+    '.raw[json].t=1':                   'a copy of the .proto',
     '.many.count=1':                    'many is a list, so [*] or [0] must follow',
     '.list!=1':                         'list is a list, so [*] or [0] must follow',
     '.list>1':                          'list is a list, so [*] or [0] must follow',
@@ -118,6 +122,7 @@ WRONG = {
     'every:1s&mean:.count':             'single samples, as with every: alone',
 }
 RIGHT = [
+    '.tags[]=1', '.sub[]=1', '$payload[]=1', '.lastName[json].t[0]=1', '.many[json][*].count=1',
     '.mode=RUN', '.mode=9', '.mode=9.0', '.mode=-3', '.mode=4294967297', 'sql:.mode = -3', "sql:LOWER(.mode) = 'run'",
     "sql:.mode LIKE 'MODE%'", 'sql:.mode = .sub.mode', '.tags.anyKey=1', 'sql:.tags."a.b" IS NULL', '.object.x.y[*].z=1',
     '.object[k:v].z=1', '.extra.any[0].x=1', '.extra.anys[0].x=1', '.extra.by_id.7.mode=RUN', '.extra.by_id[mode:RUN].count=1',

@@ -38,9 +38,10 @@ static const struct {
 
 /* ---- paths ----------------------------------------------------------------------------------- */
 
-static void put_index(struct generator *g) {
+/* `is_bare`: nothing stands before it. SQL refuses a [] that has nothing after it either. */
+static void put_index(struct generator *g, bool is_bare) {
     if (gen_chance(g, 20)) {
-        gen_put(g, "[]");
+        gen_put(g, is_bare ? "$[]" : "[]");
         return;
     }
     bool is_any = gen_chance(g, 40);
@@ -149,7 +150,7 @@ void gen_path(struct generator *g, bool is_sql) {
             has_prefix = true; /* as far as the next name is concerned */
         }
         if (gen_chance(g, 15)) {
-            put_index(g);
+            put_index(g, i == 0 && !has_prefix && is_sql);
             continue;
         }
         if (gen_chance(g, i == 0 ? 8 : 25)) {
