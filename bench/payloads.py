@@ -85,6 +85,7 @@ def in_string(make: Callable[[Random], bytes]) -> Callable[[Random], bytes]:
 
 PATH = ['.load>90']
 ANY = ['.readings[*].v>99.93']
+SEARCHES = [f"sql:.readings CONTAINS 'sensor-{7 * i}x'" for i in range(49)] + ["sql:.load > 90"]
 ENGINES = ('engine', 'old engine')
 LOADS = {
     'zigbee': Load(zigbee, ['.battery>90']),
@@ -134,6 +135,8 @@ LOADS = {
     '50-in-string': Load(
         in_string(batch), [f'.log[json].readings[{3 * i}].v>99' for i in range(50)], readers=['engine']
     ),
+    '50-searches': Load(batch, SEARCHES, readers=ENGINES),
+    '50-decoded': Load(escaped_batch, SEARCHES, readers=['engine']),
     'get-10': Load(batch, ['get:' + ','.join(f'.readings[n:sensor-{15 * i}].v' for i in range(10))], readers=()),
     'floats': sparkplug(100, is_double=False),
     'doubles': sparkplug(100, is_double=True),

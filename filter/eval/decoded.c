@@ -6,9 +6,6 @@
 #include "filter/json/json_scan.h"
 #include "filter/model/operator.h"
 
-/* sf_message.escapes */
-enum { ESCAPES_SOUGHT = 1, ESCAPES_IN_DOCUMENT = 2, ESCAPES_HAVE_TEXTS = 4 };
-
 enum {
     /* A bucket is for the containers that begin within so many bytes of the document, so its chain is short. */
     BUCKET_SPAN = 64,
@@ -31,21 +28,6 @@ struct sf_decoded_texts {
     size_t bytes; /* of the entries and their texts */
 };
 
-static const struct sf_text no_escapes = {"", 0};
-
-/* Most documents have no escapes at all, and one look at them serves all searches. */
-static bool may_have_escapes(struct sf_message *message, struct sf_text json) {
-    const struct sf_text document = sf_json_document(&message->json);
-    if ((uintptr_t)json.data - (uintptr_t)document.data >= document.bytes) {
-        return json.bytes > strlen("[]");
-    }
-    if ((message->escapes & ESCAPES_SOUGHT) == 0) {
-        message->escapes |=
-            ESCAPES_SOUGHT | (sf_text_has(document, '\\') ? ESCAPES_IN_DOCUMENT : 0);
-    }
-    return (message->escapes & ESCAPES_IN_DOCUMENT) != 0;
-}
-
 /* The texts of the present payload, with room for another. NULL: out of memory. */
 static struct sf_decoded_texts *open_texts(struct sf_message *message) {
     if (message->decoded == NULL &&
@@ -53,14 +35,14 @@ static struct sf_decoded_texts *open_texts(struct sf_message *message) {
         return NULL;
     }
     struct sf_decoded_texts *texts = message->decoded;
-    if ((message->escapes & ESCAPES_HAVE_TEXTS) == 0 || texts->buckets == NULL ||
+    if ((message->escapes & SF_ESCAPES_DECODED) == 0 || texts->buckets == NULL ||
         texts->bytes / MAX_COPIES > message->json.bytes + SPARE_BYTES / MAX_COPIES) {
         sf_arena_deinit(&texts->arena);
         *texts =
             (struct sf_decoded_texts){.arena.allowed = SIZE_MAX,
                                       .n_buckets = message->json.bytes / BUCKET_SPAN + BUCKET_SPAN};
         texts->buckets = sf_arena_alloc(&texts->arena, texts->n_buckets * sizeof(struct entry *));
-        message->escapes |= ESCAPES_HAVE_TEXTS;
+        message->escapes |= SF_ESCAPES_DECODED;
     }
     return texts->buckets == NULL ? NULL : texts;
 }
@@ -98,15 +80,15 @@ static const struct entry *find_or_decode(struct sf_decoded_texts *texts, struct
 }
 
 struct sf_text sf_decoded_text(struct sf_message *message, uint32_t at) {
+    if (!sf_may_have_escapes(message, at)) {
+        return (struct sf_text){"", 0};
+    }
     const struct sf_fields *fields = &message->schema->fields;
     /* The escapes come first: UPPER would make \U of \u. */
     const bool is_folded =
         at < message->n_slots && sf_fields_source(fields, at) == SF_SOURCE_FUNCTION;
     const struct sf_text json =
         sf_message_text(message, is_folded ? sf_fields_argument(fields, at) : at);
-    if (!may_have_escapes(message, json)) {
-        return no_escapes;
-    }
     struct sf_decoded_texts *texts = open_texts(message);
     const struct entry *entry =
         texts == NULL ? NULL

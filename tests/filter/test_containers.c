@@ -53,6 +53,8 @@ static void test_a_search_sees_decoded_strings(void) {
          SF_TRUE},
         {"sql:ANY(LOWER(.a[*]) CONTAINS 'küche')", "[[\"\\u00e4\"],[\"K\\u00fcche\"]]", SF_TRUE},
         {"sql:.a[id:1] CONTAINS 'Küche'", "[{\"id\":1,\"r\":\"K\\u00fcche\"}]", SF_TRUE},
+        {"sql:.a[json] CONTAINS 'Küche'", "\"[\\\"K\\\\u00fcche\\\"]\"", SF_TRUE},
+        {"sql:.a[] CONTAINS 'Küche'", "{\"r\":[\"K\\u00fcche\"]}", SF_TRUE},
         {"sql:a[*] CONTAINS 'Küche'", "[[\"K\\u00fcche\"]]", SF_TRUE},
     };
     check_rows(rows, N_ROWS(rows));
@@ -85,6 +87,7 @@ static void test_only_an_empty_container_has_length_0(void) {
         {"sql:LENGTH(.a) = 0", "[ ]", SF_TRUE},
         {"sql:LENGTH(LOWER(.a)) = 0", "{ }", SF_TRUE},
         {"sql:LENGTH(.a[-1]) = 0 AND ANY(LENGTH(.a[*]) = 0)", "[[1],[]]", SF_TRUE},
+        {"sql:LENGTH(.a[json]) = 0", "\"[]\"", SF_TRUE},
         {"sql:LENGTH(.a) > 2", "[]", SF_FALSE},
         {"sql:LENGTH(.a) = 3", "[1]", SF_TRUE},
         {"sql:LENGTH(.a) = 5", "[1,2]", SF_TRUE},

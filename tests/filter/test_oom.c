@@ -480,6 +480,32 @@ static void test_evaluation_and_binding_never_allocate(void) {
     close_fixture("evaluation");
 }
 
+/* Only a payload with escapes needs memory, and only for the first search. Without it, NOT CONTAINS must not be true. */
+static void test_oom_decoded_search(void) {
+    static const char text[] = "sql:.a NOT CONTAINS 'x'";
+    static const char *const payloads[] = {"{\"a\":[\"x\"]}", "{\"a\":[\"y\"]}", "{\"a\":[\"\\u0078\"]}"};
+    open_fixture();
+    struct sf_filter *filter = NULL;
+    REQUIRE(sf_compile(fixture.schema, NULL, text, strlen(text), &filter, NULL) == SF_OK, "memory");
+    for (size_t i = 0; i < N_ROWS(payloads); i++) {
+        bool has_failed = true;
+        for (size_t n = 0; has_failed; n++) {
+            bind();
+            (void)sf_message_set_payload(fixture.message, payloads[i], strlen(payloads[i]));
+            memory_arm(n);
+            const enum sf_truth truth = sf_eval(filter, fixture.message);
+            has_failed = memory_disarm();
+            CHECK(truth == (has_failed ? SF_UNKNOWN : i == 1 ? SF_TRUE : SF_FALSE), "%s, %zu", payloads[i], n);
+            CHECK(n > 0 || has_failed == (strchr(payloads[i], '\\') != NULL), "%s", payloads[i]);
+        }
+    }
+    memory_arm(0);
+    const enum sf_truth again = sf_eval(filter, fixture.message);
+    CHECK(!memory_disarm() && again == SF_FALSE, "the text was decoded again");
+    sf_filter_unref(filter);
+    close_fixture("a decoded search");
+}
+
 static void test_subscription_strings_never_allocate(void) {
     char text[] = "$share/g/a%3Fb/%2B/%23";
     char bad[] = "a%23";
@@ -509,6 +535,7 @@ int main(int argc, char **argv) {
         TEST(test_oom_message_reset),
         TEST(test_oom_listings),
         TEST(test_oom_sorted_text),
+        TEST(test_oom_decoded_search),
         TEST(test_evaluation_and_binding_never_allocate),
         TEST(test_subscription_strings_never_allocate),
     };
