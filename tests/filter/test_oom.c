@@ -483,7 +483,8 @@ static void test_evaluation_and_binding_never_allocate(void) {
 /* Only a payload with escapes needs memory, and only for the first search. Without it, NOT CONTAINS must not be true. */
 static void test_oom_decoded_search(void) {
     static const char text[] = "sql:.a NOT CONTAINS 'x'";
-    static const char *const payloads[] = {"{\"a\":[\"x\"]}", "{\"a\":[\"y\"]}", "{\"a\":[\"\\u0078\"]}"};
+    static const char *const payloads[] = {"{\"a\":[\"x\"]}", "{\"a\":[\"y\"]}",
+                                           "{\"a\":[\"\\u0078\"]}"};
     open_fixture();
     struct sf_filter *filter = NULL;
     REQUIRE(sf_compile(fixture.schema, NULL, text, strlen(text), &filter, NULL) == SF_OK, "memory");
@@ -495,7 +496,10 @@ static void test_oom_decoded_search(void) {
             memory_arm(n);
             const enum sf_truth truth = sf_eval(filter, fixture.message);
             has_failed = memory_disarm();
-            CHECK(truth == (has_failed ? SF_UNKNOWN : i == 1 ? SF_TRUE : SF_FALSE), "%s, %zu", payloads[i], n);
+            CHECK(truth == (has_failed ? SF_UNKNOWN
+                            : i == 1   ? SF_TRUE
+                                       : SF_FALSE),
+                  "%s, %zu", payloads[i], n);
             CHECK(n > 0 || has_failed == (strchr(payloads[i], '\\') != NULL), "%s", payloads[i]);
         }
     }
