@@ -85,7 +85,7 @@ def in_string(make: Callable[[Random], bytes]) -> Callable[[Random], bytes]:
 
 PATH = ['.load>90']
 ANY = ['.readings[*].v>99.93']
-SEARCHES = [f"sql:.readings CONTAINS 'sensor-{7 * i}x'" for i in range(49)] + ["sql:.load > 90"]
+SEARCHES = [f"sql:.readings CONTAINS 'sensor-{7 * i}x'" for i in range(49)] + ['sql:.load > 90']
 ENGINES = ('engine', 'old engine')
 LOADS = {
     'zigbee': Load(zigbee, ['.battery>90']),
