@@ -32,6 +32,7 @@ FORMS = [
     ("SPLIT_PART(.s, ';', 2) = 'd7'", {'s': 'x;d7'}, {'s': 'd7;x'}),
     ("SPLIT_PART(.s, ';', -1) STARTSWITH 'e'", {'s': 'x;y;e1'}, {'s': 'e1;y'}),
     ("LOWER(SPLIT_PART(.m, '''/', 2)) IN ('ü', 'b')", {'m': "a'/Ü"}, {'m': "Ü'/a"}),
+    ("SPLIT_PART(.e, '%2B%25&%23?', 2) = 'b'", {'e': 'a+%&#?b'}, {'e': 'b+%&#?a'}),
     ("ANY(LOWER(.tags[*]) = 'urgent')", {'tags': ['new', 'URGENT']}, {'tags': ['new']}),
 ]
 

@@ -194,7 +194,6 @@ def test_the_advised_function_reads_the_number(before):
         ('my-v>5', '7 A', 'sql:{} > 5'),
         ('.list[k:a].v>5', '7 A', 'sql:{} > 5'),
         ('.list[*].v>5', '7 A', 'sql:ANY({} > 5)'),
-        ('sql:FLOOR(.v) > 5', '7 A', 'sql:FLOOR({}) > 5'),
         ('sql:5 < .v * 2', '7 A', 'sql:5 < {} * 2'),
         ('sql:.v > .limit', '7 A', 'sql:{} > .limit'),
         ('sql:.v * 2 = 14', '7 A', 'sql:{} * 2 = 14'),
@@ -215,7 +214,7 @@ def test_number_helps_inside_another_function():
     site.connect('wrong', 't?sql:FLOOR(.v) > 5')
     client = site.connect('right', 't?sql:FLOOR(NUMBER(.v)) > 5')
     send_values(site, 't', '7,5 A')
-    assert 'NUMBER around it' in the_note(site) and received(client)
+    assert 'NUMBER(.v) reads it' in the_note(site) and received(client)
 
 
 @HISTORIES
