@@ -73,11 +73,16 @@ LOADS = {
     'like': Load(string('é'), each("sql:.a LIKE '%25a_b{}%25'")),
     'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
     'letters': Load(NESTED, nested("sql:LOWER({}) = 'x'", 30) + nested("sql:UPPER({}) CONTAINS 'x'", 16)),
+    'parts': Load(string(','), each("sql:SPLIT_PART(.a, ',', -9999{}) = 'x'")),
+    'last-parts': Load(string(','), each("sql:SPLIT_PART(.a, ',', -{}) = 'x'")),
+    'overlapping-parts': Load(string(','), each("sql:SPLIT_PART(.a, ',,', -9{}00) = 'x'")),
+    'function-each': Load(array(b'"a,b"'), each("sql:ANY(SPLIT_PART(.a[*], ',', -1) = '{}')", 32)),
     'zeros': Load(string('0', tail='1' * 30), each(('.a<' + '2' * 27 + '{}&') * 100 + '.x=1', 90)),
     'beside-get': Load(DIGITS, each('sql:ANY(.a[*] MOD 11 MOD 13 MOD 17 > {}) OR $qos = 2'), has_get=True),
     'digests': Load(DIGITS, each('silent:1h&changed&except:.x{}')),
 }
 COUNTED = ['crowd-field', 'crowd-objects', 'crowd-rule', 'compare', 'alarms', 'in', 'like-each', 'like', 'digests']
+COUNTED += ['parts', 'last-parts', 'function-each']
 
 
 def start(stack: ExitStack, kind: type[Mosquitto], mosquitto: str, plugin: str, name: str, n_filters: int) -> Mosquitto:
