@@ -121,3 +121,9 @@ def test_the_console_and_the_manual_have_the_functions_of_the_table():
     assert names(r'\nFunctions\n(.*?)\n', 'docs/man/mosquitto-subscription-filter.7.scd') == table
     chapter = re.search(r'\n## Functions\n(.*?)\n## ', (ROOT / 'docs/reference/language.md').read_text(), re.S)[1]
     assert set(re.findall(r'`(\w+)`', ' '.join(re.findall('^### .*', chapter, re.M)))) == table
+
+
+def test_the_tables_of_the_guide_show_each_way_to_a_value():
+    rows = ''.join(re.findall(r'^\|.*', (ROOT / 'docs/guide/filters.md').read_text(), re.M))
+    forms = 'SPLIT_PART(', 'NUMBER(SPLIT_PART(', 'ABS(', ' MOD ', '[].', '[json].', 'EXTRACT(', 'AT TIME ZONE'
+    assert [form for form in forms if form not in rows] == []
