@@ -7,6 +7,7 @@ import json
 import re
 import shlex
 from contextlib import suppress
+from datetime import datetime, timezone
 from functools import cache
 
 import manual
@@ -99,6 +100,15 @@ def put(document, path, value):
     )
 
 
+def as_read_by(expression, number):
+    """The number in the form that the functions of the filter expect."""
+    if separator := re.search(r"SPLIT_PART\([^()]*?, '([^']+)'", expression):
+        return number and separator[1].join([str(number)] * 4)
+    if 'EXTRACT(' in expression and 'AT TIME ZONE' not in expression:
+        return number and datetime.fromtimestamp(number, timezone.utc).isoformat()
+    return number
+
+
 def mixed_messages(expression):
     """Messages with all fields of the filter, among others, and among some in which these fields are null."""
     paths, properties = fields_of(expression)
@@ -109,9 +119,9 @@ def mixed_messages(expression):
         document = None
         for path in paths:
             is_truth = value and re.search(re.escape(path) + ' ?= ?(true|false)', expression, re.I)
-            content = value and selected.get(path, value > NUMBER if is_truth else value)
+            content = value and selected.get(path, value > NUMBER if is_truth else as_read_by(expression, value))
             document = put(document, path.removeprefix('$payload').replace('[json]', '').replace('[]', '[*]'), content)
-        return document or value, dict.fromkeys(properties, str(value or NUMBER))
+        return document or as_read_by(expression, value), dict.fromkeys(properties, str(value or NUMBER))
 
     return (OTHER_KINDS + [message(None), message(NUMBER), message(NUMBER + 1)]) * 25
 
