@@ -311,7 +311,7 @@ def peak_mb(broker: Mosquitto) -> float:
 def long_filters(arguments: argparse.Namespace) -> float:
     """What each filter with the longest IN list costs. The pause is that of one SUBSCRIBE, or of a message for one filter."""
     n_filters, pauses = 2 if arguments.smoke else 100, []
-    lists = {'symbols': ','.join(f"'S{i}'" for i in range(2180)), 'digits': ','.join('1' * 8180)}
+    lists = {'symbols': "'{0}'" + ''.join(f",'S{i}'" for i in range(2180)), 'digits': '{0}' + ',1' * 8180}
     for (name, values), is_indexed in product(lists.items(), (False, True)):
         with ExitStack() as stack:
             config = {'indexed': [f't/{i}' for i in range(n_filters)]} if is_indexed else None
@@ -319,7 +319,7 @@ def long_filters(arguments: argparse.Namespace) -> float:
             client = broker.connect('reader', persistent=True)
             before_mb, start = broker.memory_mb(), broker.cpu_us()
             for i in range(n_filters):
-                client.subscribe([f't/{i}?sql:.s IN ({i + 2},{values})'])
+                client.subscribe([f't/{i}?sql:.s IN ({values.format(i + 2)})'])
             subscribe_ms = (broker.cpu_us() - start) / 1000 / n_filters
             kb = (broker.memory_mb() - before_mb) * 1024 / n_filters
             message_ms = max(broker.publish([message('t/0', {'s': 0})]) for _ in range(30)) / 1000
@@ -603,7 +603,7 @@ EXTREMES = {
     'shared-work': (shared_work, 1200),
     'untrusted': (untrusted, 470),
     'filter-changes': (filter_changes, 0.013),
-    'long-filters': (long_filters, 10),
+    'long-filters': (long_filters, 7),
     'large-mean': (large_mean, 33),
     'new-rule': (new_rule, 130),
     'greedy-user': (greedy_user, 110),
