@@ -27,6 +27,7 @@ static void prepare(void) {
             0) {
         abort();
     }
+    tzset(); /* or timegm would, outside our lock */
 }
 
 static bool is_utc(struct ref_text name) {
