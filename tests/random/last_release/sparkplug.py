@@ -8,6 +8,7 @@ from random import Random
 
 from builds import Build
 from difference import Difference
+from proto_wire import f
 from sparkplug_wire import GOOD, birth, metric, payload
 from through_grep import Grep
 
@@ -29,6 +30,14 @@ def grep_of(expression: str, messages: list[tuple[Value, ...]]) -> Grep:
         for verb, each in [('NBIRTH', birth('ab')), *(('NDATA', each) for each in payloads)]
     ]
     return Grep(f'spBv1.0/g/NDATA/n?{expression}', lines, ('--format', 'sparkplug'))
+
+
+def reading(verb: str, expression: str) -> Grep:
+    """Counts the matches among one message, whose metric a is 1 and has no quality."""
+    line = json.dumps(
+        {'topic': f'spBv1.0/g/{verb}/n', 'payloadHex': payload([f(2, f(1, b'a') + f(4, 3) + f(10, 1))]).hex()}
+    )
+    return Grep(f'spBv1.0/g/%23?{expression}', [line], ('--format', 'sparkplug', '--count'))
 
 
 def situation_of(message: tuple[Value, ...]) -> str:
