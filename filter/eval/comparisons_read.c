@@ -11,6 +11,7 @@
 #include "filter/eval/eval.h"
 #include "filter/eval/filter.h"
 #include "filter/eval/property_arrays.h"
+#include "filter/json/inner.h"
 #include "filter/json/json_walk.h"
 
 /* ---- texts ----------------------------------------------------------------------------------------------------- */
@@ -309,6 +310,23 @@ read_test(const struct sf_delivery *delivery, const struct sf_comparison *compar
                          : RESULT_FALSE;
 }
 
+/* sf_inner_is_lacking for any field. One with [*] must have no value at all. */
+static bool lacks_inner(struct sf_message *message, uint32_t slot) {
+    const struct sf_fields *fields = &message->schema->fields;
+    const struct sf_field field = sf_fields_at(fields, slot);
+    if (!sf_field_is_path(&field) || message->json.n_layers == 0) {
+        return false;
+    }
+    if (field.source == SF_SOURCE_ELEMENTS) {
+        const struct sf_elements *list = sf_elements_read(message, slot);
+        return list->is_list ? list->n == 0 && list->lacks_inner
+                             : lacks_inner(message, sf_fields_argument(fields, slot));
+    }
+    (void)sf_message_value(message, slot, 0);
+    return sf_message_has_json(message) &&
+           sf_inner_is_lacking(&message->json, sf_fields_path(fields, slot));
+}
+
 /* A string that is not JSON is missing, but shows no recovery: [INFO] started says nothing about .log[json].error. */
 static enum result read_other(const struct sf_delivery *delivery,
                               const struct sf_comparison *comparison, struct sf_message *message,
@@ -317,7 +335,7 @@ static enum result read_other(const struct sf_delivery *delivery,
                                    ? read_any(delivery, comparison, message, is_partial)
                                    : read_test(delivery, comparison, message, is_partial);
     for (uint32_t i = 0; i < comparison->n_slots && result != RESULT_TRUE; i++) {
-        if (sf_elements_lack_inner(message, comparison->slots[i])) {
+        if (lacks_inner(message, comparison->slots[i])) {
             return RESULT_NONE;
         }
     }
