@@ -98,15 +98,16 @@ static unsigned find_in_part(const struct sf_comparison *comparison, struct sf_m
         !sf_message_call_text(message, slot, text, &at)) {
         return FOUND_NOTHING | FOUND_OTHER_FORM;
     }
+    const unsigned found = (whole & FOUND_WORD) != 0
+                               ? whole
+                               : classify(sf_text_trim(at.text), sf_text_is_number(at.text));
     if (!sf_call_lacks_part(at)) {
-        return (whole & FOUND_WORD) != 0
-                   ? whole
-                   : classify(sf_text_trim(at.text), sf_text_is_number(at.text));
+        return found;
     }
     /* A missing part answers IS [NOT] NULL, unless the text is of another kind, as `rebooting` is beside B7,21,E5. */
     const bool is_same_kind = (at.stage->integer >= -2 && at.stage->integer <= 2) ||
                               sf_contains(at.text, at.stage->string);
-    return is_same_kind && (comparison->named & FOUND_NULL) != 0 ? whole
+    return is_same_kind && (comparison->named & FOUND_NULL) != 0 ? found
                                                                  : FOUND_NOTHING | FOUND_OTHER_FORM;
 }
 

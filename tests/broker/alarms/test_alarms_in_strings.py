@@ -50,6 +50,23 @@ def test_no_reading_in_the_member_resolves_nothing(condition, wrap, instead):
     assert site.hear() == ['recovered A']
 
 
+@pytest.mark.parametrize('condition', ['sql:.s[].err IS NOT NULL', 'sql:ANY(.s[].err IS NOT NULL)'])
+def test_members_that_are_no_reports_do_not_show_that_a_field_is_gone(condition):
+    site = Site(f't/1?becomes&resolve&{condition}')
+    site.say({'s': {'p': {'err': 1, 't': 1}}}, {'s': {'p': 'unavailable'}}, {'s': {'error': 'timeout', 'code': 5}})
+    assert site.hear() == ['firing A']
+    site.say({'s': {'p': {'t': 1}, 'count': 1}})
+    assert site.hear() == ['recovered A']
+
+
+def test_no_reading_in_a_part_does_not_show_that_a_part_of_it_is_gone():
+    site = Site("t/1?becomes&resolve&sql:SPLIT_PART(SPLIT_PART(.s, ';', 2), ':', 2) IS NOT NULL")
+    site.say({'s': 'a;pump:jam'}, {'s': 'a;unavailable'})
+    assert site.hear() == ['firing A']
+    site.say({'s': 'a;pump'})
+    assert site.hear() == ['recovered A']
+
+
 def test_where_reads_inside_a_string():
     site = Site('t/1?becomes&resolve&where:.m[json].kind=temp&.m[json].v>30')
     site.say({'m': dumps({'kind': 'temp', 'v': 35})}, {'m': dumps({'kind': 'battery', 'v': 20})})
