@@ -59,6 +59,12 @@ def test_members_that_are_no_reports_do_not_show_that_a_field_is_gone(condition)
     assert site.hear() == ['recovered A']
 
 
+def test_a_word_resolves_an_alarm_that_also_compares_the_member_itself():
+    site = Site("t/1?becomes&resolve&sql:ANY(.s[] = 'fault' OR .s[].err IS NOT NULL)")
+    site.say({'s': {'p': 'fault'}}, {'s': {'p': 'ok'}})
+    assert site.hear() == ['firing A', 'recovered A']
+
+
 def test_no_reading_in_a_part_does_not_show_that_a_part_of_it_is_gone():
     site = Site("t/1?becomes&resolve&sql:SPLIT_PART(SPLIT_PART(.s, ';', 2), ':', 2) IS NOT NULL")
     site.say({'s': 'a;pump:jam'}, {'s': 'a;unavailable'})
