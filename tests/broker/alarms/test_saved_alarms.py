@@ -41,3 +41,19 @@ def test_4_0_0_with_active_alarms(end):
     assert sorted(site.hear()) == ['firing B', 'firing C']
     site.say(5, topic='t/known')
     assert site.hear() == ['recovered C'] and all(f'"id":"{each}"' in saved for each in site.ids)
+
+
+@pytest.mark.parametrize('end', ['stopped', 'crashed'])
+def test_4_1_0_with_selectors_functions_and_an_edited_incident(end):
+    site = start_with(f'4.1.0/selected/{end}')
+    saved = (SAVED / f'4.1.0/selected/{end}/subscription-filter.jsonl').read_text()
+    site.connect()
+    prefix = '?becomes&resolve&where:.type=temp&.t>11/'
+    assert {m.topic for m in site.messages()} - {prefix + 't/1'} == {prefix + 't/2'}  # a crash repeats the first
+    site.say({'type': 'battery', 't': 5})
+    site.wait(3601)
+    assert site.hear() == []
+    assert [m.topic for name in ('wait', 'watchdog') for m in site.messages(site.add_client(name))] == ['t/1', 't/1']
+    for topic in 't/1', 't/2':
+        site.say({'type': 'temp', 't': 5}, topic=topic)
+    assert site.hear() == ['recovered A', 'recovered B'] and all(f'"id":"{each}"' in saved for each in site.ids)

@@ -27,6 +27,10 @@ CLIENTS = {
     'large': ['$share/jobs/site/+/t?.t>0'],
     'pager': ['$share/pagers/site/+/t?silent:10m'],
     'waiter': ['$share/waiters/site/+/t?becomes:10m&.t>0'],
+    # A saved timer has the hash of its filter's canonical text, so another spelling would lose it.
+    'functions': ["site/+/t?becomes:10m&sql:number(.t)*0.50 > 1e-1 OR floor(epoch(.at)) < 0 OR lower(.door) = 'Ö'"],
+    'list': [f'site/+/t?silent:10m&sql:.t IN {tuple(range(100, -100, -1))}'],
+    'names': ['site/+/t?silent:10m&sql:abs IS NULL AND extract IS NULL AND "a[]" IS NULL AND "a[json]" IS NULL'],
     'raised': ['site/+/t?silent:30s'],  # these three are due before the upgrade
     'waited': ['site/+/t?becomes:30s&.t>0'],
     'paged': ['$share/paged/site/+/t?silent:30s'],
