@@ -51,6 +51,7 @@ def nested(pattern: str, n: int) -> list[str]:
 
 
 DIGITS, WORDS, NESTED = array(b'7'), array(b'""'), string('a', depth=30)
+QUOTED_DIGITS = array(b'7', b'{"a":"[', b']"}')
 READINGS = array(b'{"id":12345,"kind":"temp","value":20.5,"unit":"C"}', b'{"site":1,"a":[')
 LOADS = {
     'crowd-field': Load(READINGS, each('.site={}', 1000), CROWD_S),
@@ -69,6 +70,8 @@ LOADS = {
     'bits': Load(array(b'7', b'{"x":%s,"a":[' % (b'9' * 240)), each('sql:ANY(.a[*]' + ' * BIT(.x,63)' * 9 + ' = {})')),
     'members': Load(array(b'{}'), each('.a[*].x{}=1')),
     'selectors': Load(array(b'{"k":1}'), each('.a[k:1].v{}=1')),
+    'inner-last': Load(QUOTED_DIGITS, each('.a[json][-{}]=1', 32)),
+    'inner-members': Load(QUOTED_DIGITS, each('.a[json][].x{}=1', 32)),
     'like-each': Load(array(b'"aaa"'), each("sql:.a[*] LIKE '%25b_{}%25'", 32)),
     'like': Load(string('é'), each("sql:.a LIKE '%25a_b{}%25'")),
     'contains': Load(string('a'), each("sql:.a CONTAINS 'aaaaaaaaaaa{}aa'")),
