@@ -517,6 +517,22 @@ def test_without_unsubscribe_the_old_topic_still_closes_its_alerts():
     alertmanager.await_open('freezer/2')
 
 
+def test_a_new_name_with_the_old_client_id_keeps_the_timers():
+    broker, bridge, alertmanager = start()
+    broker.warm_up(1)
+    alertmanager.await_open('freezer/1')
+    broker.publish(WARM, topic='freezer/2', qos=0)
+    broker.wait(200)
+    bridge.stop()
+    flags = ['--client-id', 'alertmanager-FreezerWarm']
+    Bridge(broker, alertmanager.url, *flags, edit=('FreezerWarm', 'Thawing')).log.await_line('connected')
+    broker.wait(100)
+    alertmanager.await_open('freezer/1', 'freezer/1', 'freezer/2')
+    broker.cool_down(1)
+    alerts = alertmanager.await_open('freezer/1', 'freezer/2')
+    assert [alert['labels']['alertname'] for alert in alerts] == ['FreezerWarm', 'Thawing']
+
+
 def test_unsubscribe_never_ends_the_subscription_in_use():
     wanted = 'freezer/%2B?becomes&resolve&.t>-10'
     broker, bridge, alertmanager = start_with(wanted)
