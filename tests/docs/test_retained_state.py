@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What Filters, Clients, Bridges and Production say about filters on retained state."""
+"""What Filters, Clients, Bridges and Production say about filters on retained state, and the first bridge."""
 
 import json
+import re
 
 import manual
 from brokers import reserve_port
@@ -112,6 +113,30 @@ class Bridged:
         """The payloads that have reached the edge since the last call."""
         self.hub.publisher.publish('end', b'1', qos=1)
         return self.read_to_end()
+
+
+def test_the_first_bridge_fetches_what_has_matched_during_an_outage():
+    port, lock = reserve_port()
+    to_close.append(lock.close)
+    plant = PluginBroker(
+        f'log_type all\n{manual.example("first-bridge-remote")}\nlistener {port} 127.0.0.1',
+        acl=manual.example('first-bridge-acl') + '\nuser ann\ntopic #\n',
+    )
+    bridge = manual.example('first-bridge').replace('plant.example.net:1883', f'127.0.0.1:{port}')
+    office = PluginBroker(bridge, plugin=None)
+    office.add_client('reader', 'plant/#').leave()
+    while 'Sending SUBACK to office' not in plant.log():
+        office.settle()
+    office.stop()
+    for topic, payload in re.findall(r"-t (\S+) -m '(.*)'", manual.example('first-bridge-try')):
+        plant.publisher.publish(topic, payload.encode(), qos=0)
+    plant.settle()
+    office.start()
+    reader = office.add_client('reader')
+    while not reader.inbox:
+        reader.read()
+    printed = [f'{message.topic} {message.payload.decode()}' for message in reader.messages()]
+    assert printed == manual.example('first-bridge-output').splitlines()
 
 
 def test_a_bridge_follows_recoveries_and_deletions_by_a_fixed_field():
