@@ -108,7 +108,7 @@ def frigate(r: Random) -> bytes:
 
 
 def quote(r: Random) -> bytes:
-    """Of a market-data feed."""
+    """A message of a market-data feed."""
     cents = r.randrange(1000, 50000)
     ask = cents + r.randint(1, 9)
     return encode({'id': r.getrandbits(64), 'bid': cents / 100, 'ask': ask / 100, 'size': r.randrange(5000)})

@@ -309,7 +309,7 @@ def peak_mb(broker: Mosquitto) -> float:
 
 
 def long_filters(arguments: argparse.Namespace) -> float:
-    """What each filter with the longest IN list costs. The pause is that of one SUBSCRIBE, or of a message for one filter."""
+    """The cost of each filter with the longest IN list. The pause is for one SUBSCRIBE, or one message and filter."""
     n_filters, pauses = 2 if arguments.smoke else 100, []
     lists = {'symbols': "'{0}'" + ''.join(f",'S{i}'" for i in range(2180)), 'digits': '{0}' + ',1' * 8180}
     for (name, values), is_indexed in product(lists.items(), (False, True)):

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * A misspelt name in EXISTS or IS NULL gives a result, just as a rare field does. So it gets a note only if a message has
- * a similar name that the filter does not read. */
+ * A misspelt name in EXISTS or IS NULL gives a result, just as a rare field does. So it gets a note only if a message
+ * has a similar name that the filter does not read. */
 #include "common/dryrun/notes.h"
 
 #include "filter/host_explain.h"

@@ -61,8 +61,8 @@ static inline int64_t difference_of_products(int64_t a, int64_t b, int64_t c, in
     return (int64_t)((uint64_t)a * (uint64_t)b - (uint64_t)c * (uint64_t)d);
 }
 
-/* a * b / divisor, as the digits of a decimal with these places. `rough` is that decimal as the processor calculates it,
- * which is off by at most a few units of the last digit. */
+/* a * b / divisor, as the digits of a decimal with these places. `rough` is that decimal as the processor calculates
+ * it, which is off by at most a few units of the last digit. */
 static inline double correct(double rough, int places, int64_t a, int64_t b, int64_t divisor) {
     const int64_t near = (int64_t)(rough * sf_powers_of_ten[places]);
     const int64_t error = difference_of_products(a, b, near, divisor);

@@ -12,12 +12,12 @@
 double sf_exact_add(double left, double right);
 double sf_exact_multiply(double left, double right);
 
-/* A quotient with too many digits, such as 1 / 3, may also be rounded. It is then still in the right order with all short
- * decimals, equal ratios are equal, and further calculations with it give NAN. `right` must not be 0. */
+/* A quotient with too many digits, such as 1 / 3, may also be rounded. It is then still in the right order with all
+ * short decimals, equal ratios are equal, and further calculations with it give NAN. `right` must not be 0. */
 double sf_exact_divide(double left, double right);
 
-/* With the sign of `left`. If only `left` has too many digits, the result is as precise as `left` is. NAN also if `right`
- * is 0. */
+/* With the sign of `left`. If only `left` has too many digits, the result is as precise as `left` is. NAN also if
+ * `right` is 0. */
 double sf_exact_remainder(double left, double right);
 
 #endif

@@ -135,8 +135,8 @@ double sf_number_to_real(struct sf_number number);
 /* The same as an integer that sorts like the double. A larger number never has a smaller order. */
 uint64_t sf_number_order(struct sf_number number);
 
-/* The operators that never round; term.h has the others. SF_NUMBER_NONE if an operand is not a number, or if there is no
- * result. A remainder of the kind SF_NUMBER_DIGITS is `left`. */
+/* The operators that never round; term.h has the others. SF_NUMBER_NONE if an operand is not a number, or if there is
+ * no result. A remainder of the kind SF_NUMBER_DIGITS is `left`. */
 struct sf_number sf_number_remainder(struct sf_number left, struct sf_number right);
 struct sf_number sf_number_bit(struct sf_number number, struct sf_number place);
 struct sf_number sf_number_negate(struct sf_number number);

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* So many bytes are searched between two calls of memmem, which takes long to start. */
+/* This many bytes are searched between two calls of memmem, which takes long to start. */
 enum { NEAR_BYTES = 128 };
 
 /* The first piece that is searched from the end. Each further one is twice as long. */
@@ -81,8 +81,8 @@ static struct sf_text part_after(const char *at, const char *end, const struct s
     return (struct sf_text){at, (size_t)(end - at)};
 }
 
-/* Where the first separator begins that reaches across `offset`. `offset` if there is none: then cutting from there finds
- * the same separators as cutting from the start of the text. */
+/* Where the first separator begins that reaches across `offset`. `offset` if there is none: then cutting from there
+ * finds the same separators as cutting from the start of the text. */
 static size_t before_separator(struct sf_text text, size_t offset,
                                const struct separator *separator) {
     const size_t reach = separator->text.bytes - 1;

@@ -7,11 +7,11 @@
 
 #include "filter/base/text.h"
 
-/* Up to so many bytes. A longer separator can take twice as long, so it counts as two searches. */
+/* The most bytes of a short separator. A longer one can take twice as long, so it counts as two searches. */
 enum { SF_SHORT_SEPARATOR = sizeof(uint64_t) };
 
-/* Part `n`, counted from 1, or from -1 at the end. It has no data if there are too few parts. `text` must have data, the
- * separator must not be empty, and `n` not 0. The time is linear in the distance from the end at which counting
+/* Part `n`, counted from 1, or from -1 at the end. It has no data if there are too few parts. `text` must have data,
+ * the separator must not be empty, and `n` not 0. The time is linear in the distance from the end at which counting
  * begins, or in the length of a run of overlapping separators there, as in -------. */
 struct sf_text sf_split_part(struct sf_text text, struct sf_text separator, int64_t n);
 

@@ -2,10 +2,10 @@
  *
  * An operand or result of arithmetic (LANGUAGE, arithmetic).
  *
- * On paper, 193.14 * 9 is 1738.26. A publisher that calculates in doubles sends 1738.2599999999998. A filter must accept
- * both totals, so a term is calculated in both ways. Two terms are equal if they are so in either way. Otherwise the
- * values on paper decide. If one of those has too many digits, only the doubles count: a mixture of both ways would add
- * rounding errors that neither has. */
+ * On paper, 193.14 * 9 is 1738.26. A publisher that calculates in doubles sends 1738.2599999999998. A filter must
+ * accept both totals, so a term is calculated in both ways. Two terms are equal if either way gives equal values.
+ * Otherwise the values on paper decide. If one of those has too many digits, only the doubles count: a mixture of both
+ * ways would add rounding errors that neither has. */
 #ifndef SUBFILTER_TERM_H
 #define SUBFILTER_TERM_H
 
@@ -80,8 +80,8 @@ static inline enum sf_relation sf_term_compare(const struct sf_term *left,
                : sf_number_compare(left->number, right->number);
 }
 
-/* The operators. The result replaces `left`. It has the kind SF_NUMBER_NONE if an operand is not a number, or if there is no
- * result. Only the last two take operands of the kind SF_NUMBER_DIGITS: round them for the others. */
+/* The operators. The result replaces `left`. It has the kind SF_NUMBER_NONE if an operand is not a number, or if there
+ * is no result. Only the last two take operands of the kind SF_NUMBER_DIGITS: round them for the others. */
 void sf_term_add(struct sf_term *left, const struct sf_term *right);
 void sf_term_subtract(struct sf_term *left, const struct sf_term *right);
 void sf_term_multiply(struct sf_term *left, const struct sf_term *right);

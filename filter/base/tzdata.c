@@ -86,8 +86,8 @@ static enum sf_tzdata_outcome read_file(struct sf_text name, struct scratch *scr
     if ((size_t)path_bytes >= sizeof scratch->path) {
         return SF_TZDATA_UNKNOWN;
     }
-    const int file =
-        open(scratch->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not stall us */
+    /* A FIFO must not stall us. */
+    const int file = open(scratch->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (file < 0) {
         return errno == ENOENT || errno == ENOTDIR ? SF_TZDATA_UNKNOWN : SF_TZDATA_UNREADABLE;
     }

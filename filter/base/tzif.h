@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Reads TZif (RFC 8536), the format of the files in tzdata, from version 2 on. A file has a list of transitions twice,
- * with times of 32 and of 64 bits. Then a *footer* such as CET-1CEST,M3.5.0,M10.5.0/3 gives the rule for all later years. */
+ * with times of 32 and of 64 bits. Then a *footer* such as CET-1CEST,M3.5.0,M10.5.0/3 gives the rule for all later
+ * years. */
 #ifndef SUBFILTER_TZIF_H
 #define SUBFILTER_TZIF_H
 

@@ -4,7 +4,8 @@
  * change the broker's log too.
  *
  * A *time* counts from the start of 1970 in UTC. A *clock* is what a zone's clocks show, counted as if that were UTC.
- * An *offset* is how many seconds the clock is ahead of the time. Both lie within a few days of the years 1 to 9999. */
+ * An *offset* is how many seconds the clock is ahead of the time. Times and clocks lie within a few days of the years 1
+ * to 9999. */
 #ifndef SUBFILTER_ZONE_H
 #define SUBFILTER_ZONE_H
 
@@ -35,12 +36,12 @@ struct sf_zone {
     } * transitions;
 };
 
-/* The clock of `zone` at `time`. If the text has named no zone, it is that clock already.
+/* The clock of `zone` at `time`. A time whose text has named no zone is that clock already.
  * Without a `zone`, the clock is that of the text, so a number since 1970 has none: the result is SF_TIME_NONE. */
 struct sf_time sf_zone_clock(const struct sf_zone *zone, struct sf_time time);
 
-/* Give `zone` to a time whose text has named none. If the clocks have shown it twice, as at the end of summer time, take
- * the moment that is nearer to `near_us`. If they have skipped it, read it with the offset from before. */
+/* Give `zone` to a time whose text has named none. If the clocks have shown it twice, as at the end of summer time,
+ * take the moment that is nearer to `near_us`. If they have skipped it, read it with the offset from before. */
 struct sf_time sf_zone_complete(const struct sf_zone *zone, struct sf_time time, int64_t near_us);
 
 #endif

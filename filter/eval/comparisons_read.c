@@ -88,7 +88,7 @@ static bool cuts_json(const struct sf_call *call) {
     return false;
 }
 
-/* What the part contains that the call in `slot` takes of `text`: x,unavailable has no second reading. `whole` is what
+/* Classify the part of `text` that the call in `slot` takes: part 2 of x,unavailable is not a reading. `whole` is what
  * the text itself contains. */
 static unsigned find_in_part(const struct sf_comparison *comparison, struct sf_message *message,
                              uint32_t slot, struct sf_text text, bool is_container,

@@ -7,7 +7,7 @@
 #include "filter/model/operator.h"
 
 enum {
-    /* A bucket is for the containers that begin within so many bytes of the document, so its chain is short. */
+    /* A bucket is for the containers that begin within this many bytes of the document, so its chain is short. */
     BUCKET_SPAN = 64,
     /* Nested containers and letter cases repeat the document's text. Beyond these limits, all texts are forgotten. */
     MAX_COPIES = 8,

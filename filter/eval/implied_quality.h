@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Sparkplug's JSON omits the good quality 192, but .quality.Temp = 192 must match a good reading. So if a message has a
- * metric without a quality, we put 192 into the slot of that quality. Comparisons, functions, guards and explanations all
- * read the slot, and so agree. IS NULL and the host's sf_read_text ask whether the JSON has the field, and must pass over
- * an *implied* value. */
+ * metric without a quality, we put 192 into the slot of that quality. Comparisons, functions, guards and explanations
+ * all read the slot, and so agree. IS NULL and the host's sf_read_text ask whether the JSON has the field, and must
+ * pass over an *implied* value. */
 #ifndef SUBFILTER_IMPLIED_QUALITY_H
 #define SUBFILTER_IMPLIED_QUALITY_H
 

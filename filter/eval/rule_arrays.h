@@ -4,10 +4,10 @@
  *
  * A subscriber may take {"level":["secret"]} or {"level":{"name":"secret"}} for {"level":"secret"}, and
  * {"user":[{"secret":1}]} for {"user":{"secret":1}}. So a rule that is true runs a second time, in which a condition is
- * *hidden* if its path meets an array in place of an object, or either of them in place of a string or a number. An empty
- * one hides nothing. At the end of a path, CONTAINS, LENGTH, a comparison with '[]' and a test for presence accept both.
- * An object may also be compared with another, or with a string that begins with a brace. A search is hidden if only
- * the decoded text has its pattern.
+ * *hidden* if its path meets an array in place of an object, or an array or object in place of a string or a number. An
+ * empty one hides nothing. At the end of a path, CONTAINS, LENGTH, a comparison with '[]' and a test for presence
+ * accept both. An object may also be compared with another, or with a string that begins with a brace. A search is
+ * hidden if only the decoded text has its pattern.
  *
  * The same holds for a JSON array in a User Property, in the run with message->reads_elements.
  *

@@ -26,7 +26,8 @@ static bool is_meant(struct sf_text pattern, size_t at) {
 }
 
 /* The first escape of a LIKE pattern that may be meant as a wildcard and two characters. NULL: there is none.
- * An author who escapes each % writes no bare one, and has a %25 for the wildcard. In '%250', that is too little to tell. */
+ * An author who escapes each % writes no bare one, and has a %25 for the wildcard. In '%250', that is too little to
+ * tell. */
 static const char *find_doubtful(struct sf_text pattern) {
     const char *first = NULL;
     size_t n_escaped = 0;

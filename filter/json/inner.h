@@ -12,11 +12,11 @@
 /* The JSON value in a string of the document, given with its quotes. NULL: its text is not JSON. */
 const char *sf_inner_open(struct sf_json *json, struct sf_text string);
 
-/* Continue sf_json_read at `path`, which ends with [json], unless that was done. One pass finds all paths behind it, up
+/* Continue sf_json_read at `path`, which ends with [json], unless that was done. One pass finds all paths below it, up
  * to their next search. The path before it must have been read. */
 void sf_inner_read(struct sf_json *json, uint32_t path, sf_json_take_fn *take, void *user);
 
-/* For a path that was read: whether it has no value because a text or a number is in the way, at a [json] or behind it.
+/* For a path that was read: whether it has no value because a text or a number is in the way, at a [json] or after it.
  * Such a message is of another kind, so it does not show that a field is gone. */
 bool sf_inner_is_lacking(const struct sf_json *json, uint32_t path);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Functions around one field make a *call*: FLOOR(AGE(.t)) is the field .t and the *stages* AGE and FLOOR. A call is a
- * field itself, with one slot. So it is calculated once for all filters, guards can use it, and rules and alarms see the
- * one field that it reads. A function of arithmetic is a node of the tree instead (SF_NODE_FUNCTION).
+ * field itself, with one slot. So it is calculated once for all filters, guards can use it, and rules and alarms see
+ * the one field that it reads. A function of arithmetic is a node of the tree instead (SF_NODE_FUNCTION).
  *
  * The stages that give a text come first. One stage may then read that text as a number, and all later ones take
  * numbers. */

@@ -78,7 +78,7 @@ function proposalOf(menu, item, boxes, shown, answer) {
 /* ---- what could never be true ---- */
 
 /**
- * The fields of a filter's simple conditions, but no elements of lists, and none behind [] or [json]: these have
+ * The fields of a filter's simple conditions, but no elements of lists, and none after [] or [json]: these have
  * several names.
  * @param {string} filter
  */

@@ -3,10 +3,10 @@
  * resends: tells at READ whether a bridge may have fetched a retained message only because it has connected. Read
  * scheduler.h first.
  *
- * A bridge subscribes at each connection, and so gets the retained messages again, even those of dead devices. They look
- * like live ones, but each is the first retained message of its topic on that connection. So we remember the topics
- * that each connected bridge has brought. No event says that a bridge has connected, so its connection begins with its
- * first retained message, and ends with DISCONNECT or CLIENT_OFFLINE.
+ * A bridge subscribes at each connection, and so gets the retained messages again, even those of dead devices. They
+ * look like live ones, but each is the first retained message of its topic on that connection. So we remember the
+ * topics that each connected bridge has brought. No event says that a bridge has connected, so its connection begins
+ * with its first retained message, and ends with DISCONNECT or CLIENT_OFFLINE.
  *
  * Only watchdogs ask. A connection that begins while none runs is not followed: all later watchdogs are newer than its
  * resent messages. Beyond max_topics, or without memory, a message counts as live.
@@ -29,7 +29,7 @@ struct resends {
     struct map firsts;
 };
 
-/* Say whether all bridges fetch the retained messages at each connection. If one may not, its first message can be a
+/* Say whether all bridges fetch the retained messages at each connection. If one might not, its first message can be a
  * live one, so no connection that begins from now on is followed. */
 void resends_expect(struct resends *resends, bool are_expected);
 
