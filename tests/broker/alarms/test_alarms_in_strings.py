@@ -54,8 +54,18 @@ def test_no_reading_in_the_member_resolves_nothing(condition, wrap, instead):
 def test_members_that_are_no_reports_do_not_show_that_a_field_is_gone(condition):
     site = Site(f't/1?becomes&resolve&{condition}')
     site.say({'s': {'p': {'err': 1, 't': 1}}}, {'s': {'p': 'unavailable'}}, {'s': {'error': 'timeout', 'code': 5}})
+    site.say({'s': {'p': 'unavailable', 'q': None}})
     assert site.hear() == ['firing A']
     site.say({'s': {'p': {'t': 1}, 'count': 1}})
+    assert site.hear() == ['recovered A']
+
+
+@pytest.mark.parametrize('path', ['.s.p.motor.err', '.s[].motor.err'])
+def test_a_word_deeper_in_a_member_does_not_show_that_a_field_is_gone(path):
+    site = Site(f't/1?becomes&resolve&sql:{path} IS NOT NULL')
+    site.say({'s': {'p': {'motor': {'err': 1}}}}, {'s': {'p': {'motor': 'unavailable'}}})
+    assert site.hear() == ['firing A']
+    site.say({'s': {'p': {'motor': {'t': 1}}}})
     assert site.hear() == ['recovered A']
 
 
