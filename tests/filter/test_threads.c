@@ -56,6 +56,7 @@ static void *read_filters(void *user) {
         }
         pthread_rwlock_unlock(&lock);
     }
+    ref_end_thread();
     return NULL;
 }
 
