@@ -48,7 +48,9 @@ def test_the_sample_pages_each_start_before_its_end():
         sorted(incidents.values()),
         [['alarm firing', 'alarm resolved recovered'], ['silence firing', 'silence resolved recovered']],
     )
-    expect(len(service.log.having('/loud recovery on freezer/1: {"temperature":-18}')), 2)
+    # Either incident can be retried first, and its pages then overtake the other's.
+    recoveries = [page.replace(' (older than the last page)', '') for page in service.log.having('/loud recovery')]
+    expect([page.split('\n')[0] for page in recoveries], ['/loud recovery on freezer/1: {"temperature":-18}'] * 2)
 
 
 def test_after_an_absence_ended_alarms_are_marked_and_old_tests_skipped():
