@@ -102,6 +102,10 @@ static double run(struct client *reader, struct client *writer,
         }
     }
     REQUIRE(client_flush(writer), "flush");
+    /* A copy that waits for a slow reader begins its interval when it is sent. So let all such copies arrive first. */
+    while (client_fence(reader, writer) > 0) {
+        read_all(reader);
+    }
     advance_clocks(writer, 1);
     passed_ms += 1020;
     while (!has_last(EVERY) || !has_last(UNLESS) || !has_last(PLAIN)) {
