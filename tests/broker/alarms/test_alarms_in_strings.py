@@ -60,12 +60,26 @@ def test_members_that_are_no_reports_do_not_show_that_a_field_is_gone(condition)
     assert site.hear() == ['recovered A']
 
 
-@pytest.mark.parametrize('path', ['.s.p.motor.err', '.s[].motor.err'])
-def test_a_word_deeper_in_a_member_does_not_show_that_a_field_is_gone(path):
-    site = Site(f't/1?becomes&resolve&sql:{path} IS NOT NULL')
-    site.say({'s': {'p': {'motor': {'err': 1}}}}, {'s': {'p': {'motor': 'unavailable'}}})
+# The path in a member, a member with a fault, one without a reading, and a healthy one.
+IN_MEMBERS = [
+    ('.motor.err', {'motor': {'err': 1}}, {'motor': 'unavailable'}, {'motor': {'t': 1}}),
+    ('.error.code', {'error': {'code': 5}}, {'error': 'timeout'}, {'error': None}),
+    ('.faults[*]', {'faults': [1]}, 'unavailable', {'faults': []}),
+    ('.l[*].err', {'l': [{'err': 1}]}, {'l': 'unavailable'}, {'l': [{'t': 1}]}),
+    ('.l[*].err', {'l': [{'err': 1}]}, {'l': ['unavailable']}, {'l': ['ok']}),
+    ('.l[*].err', {'l': [{'err': 1}]}, {'l': ['offline', 'nan']}, {'l': ['offline', {'err': None}]}),
+    ('.m[].err', {'m': {'a': {'err': 1}}}, {'m': 'unavailable'}, {'m': {}}),
+    (".l[n:'x'].err", {'l': [{'n': 'x', 'err': 1}]}, {'l': 'unavailable'}, {'l': [{'n': 'x'}]}),
+]
+
+
+@pytest.mark.parametrize('member', ['.s.p', '.s[]'])
+@pytest.mark.parametrize('path, fault, no_reading, healthy', IN_MEMBERS)
+def test_only_a_report_shows_that_a_field_of_a_member_is_gone(member, path, fault, no_reading, healthy):
+    site = Site(f't/1?becomes&resolve&sql:{member}{path} IS NOT NULL')
+    site.say({'s': {'p': fault, 'count': 1}}, {'s': {'p': no_reading, 'count': 1}}, {'s': {'p': no_reading}})
     assert site.hear() == ['firing A']
-    site.say({'s': {'p': {'motor': {'t': 1}}}})
+    site.say({'s': {'p': healthy, 'count': 1}})
     assert site.hear() == ['recovered A']
 
 
