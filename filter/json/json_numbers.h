@@ -7,6 +7,10 @@
 
 #include "filter/json/json_scan.h"
 
+/* In an array that only begins with numbers, the shortcut wastes about 60 instructions. A shorter document than this
+ * could take over 3 % longer for that, and has few numbers to gain from. */
+enum { SF_JSON_SHORTCUT_BYTES = 1024 };
+
 struct sf_json_stop {
     /* The comma or opening bracket before the next element, or the closing bracket of the first array. NULL: the
      * document is not valid. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "filter/json/json_numbers.h"
 #include "tests/support/reference/json_reference.h"
 #include "tests/support/runner.h"
 
@@ -338,21 +339,27 @@ static void add_numbers(struct writer *writer, unsigned depth) {
     add(writer, "]");
 }
 
-/* No path reads "z", so the reader takes its shortcut there, and must go on correctly from wherever that stops. */
+/* No path reads "z", so the reader takes its shortcut there, and must go on correctly from wherever that stops. The
+ * indentation decides how often it tries: from never to three times. */
 static void test_json_agrees_with_jansson_on_arrays_of_numbers(void) {
-    enum { N = 20000 };
+    enum { N = 20000, MAX_INDENT = 20 * SF_JSON_SHORTCUT_BYTES };
     uint64_t state = test_seed();
     size_t n_valid = 0;
     static struct writer writer;
+    static char text[MAX_INDENT + sizeof writer.text];
     for (size_t i = 0; i < N; i++) {
         writer = (struct writer){.state = &state};
         add(&writer, "{\"z\":");
         add_numbers(&writer, 0);
         add(&writer, ",\"a\":1}");
         damage(&writer);
+        const size_t indent = test_random(&state) % MAX_INDENT;
+        memset(text, ' ', indent);
+        memcpy(text + indent, writer.text, writer.bytes);
         bool is_json = false;
-        const char *wrong = json_disagreement(writer.text, writer.bytes, &is_json);
-        REQUIRE(wrong == NULL, "%s: %.*s", wrong, (int)writer.bytes, writer.text);
+        const char *wrong = json_disagreement(text, indent + writer.bytes, &is_json);
+        REQUIRE(wrong == NULL, "%s: %zu spaces and %.*s", wrong, indent, (int)writer.bytes,
+                writer.text);
         n_valid += is_json;
     }
     CHECK(n_valid > N / 10 && n_valid < N - N / 10, "%zu are JSON", n_valid);
@@ -385,6 +392,9 @@ static void check_repeated(const char *start, const char *repeated, size_t n, co
 static void test_json_reads_what_is_made_to_be_slow(void) {
     check_repeated("", "[", SF_JSON_MAX_DEPTH, "1", "]", SF_JSON_MAX_DEPTH, true);
     check_repeated("", "[", SF_JSON_MAX_DEPTH + 1, "1", "]", SF_JSON_MAX_DEPTH + 1, true);
+    /* With spaces, these two are long enough for the shortcut through arrays of numbers. */
+    check_repeated("", "[    ", SF_JSON_MAX_DEPTH, "1", "    ]", SF_JSON_MAX_DEPTH, true);
+    check_repeated("", "[    ", SF_JSON_MAX_DEPTH + 1, "1", "    ]", SF_JSON_MAX_DEPTH + 1, true);
     check_repeated("", "{\"a\":", SF_JSON_MAX_DEPTH, "1", "}", SF_JSON_MAX_DEPTH, true);
     check_repeated("", "[", 1000000, "", "", 0, false);
     check_repeated("[0", ",0", 500000, "]", "", 0, true);
