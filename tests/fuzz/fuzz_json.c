@@ -3,6 +3,7 @@
  * Fuzz target: a JSON document, for the engine's reader and for jansson, and for filters on its lists.
  * Some documents are also repeated in a long list, so that a message's buffers grow. */
 #include "filter/host.h"
+#include "filter/json/json_numbers.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/reference/json_reference.h"
 #include "tests/support/reference/list_reference.h"
@@ -55,9 +56,25 @@ static unsigned judge_list(const uint8_t *data, size_t size, size_t n) {
     return results;
 }
 
+/* Only a long document takes the reader's shortcut through arrays of numbers. */
+static const char *indented_disagreement(const uint8_t *data, size_t size) {
+    char *text = malloc(SF_JSON_SHORTCUT_BYTES + size);
+    if (text == NULL) {
+        abort();
+    }
+    memset(text, ' ', SF_JSON_SHORTCUT_BYTES);
+    memcpy(text + SF_JSON_SHORTCUT_BYTES, data, size);
+    const char *wrong = json_disagreement(text, SF_JSON_SHORTCUT_BYTES + size, &(bool){false});
+    free(text);
+    return wrong;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     bool is_json = false;
     const char *wrong = json_disagreement((const char *)data, size, &is_json);
+    if (wrong == NULL && size > 0) {
+        wrong = indented_disagreement(data, size);
+    }
     if (wrong == NULL && is_json) {
         wrong = list_disagreement((const char *)data, size);
     }
