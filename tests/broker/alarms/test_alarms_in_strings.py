@@ -18,6 +18,8 @@ ALARMS = [
     ('sql:EXISTS(.log[json].err)', IN_FIELD, {'err': 1, 't': 1}, {'t': 1}),
     ('.log[json].errors[*]=jam', IN_FIELD, {'errors': ['jam']}, {'errors': []}),
     ('.log[json][*]=jam', IN_FIELD, ['jam'], []),
+    ('sql:.log[json][*].err IS NOT NULL', IN_FIELD, [{'err': 1}], [{'t': 1}]),
+    ('sql:.s[][json].err IS NOT NULL', lambda text: {'s': {'p': text, 'count': 1}}, {'err': 1}, {'t': 1}),
     ('.r[*].log[json].level=error', IN_LIST, ERROR, INFO),
     ('sql:.r[id:7].log[json].err IS NOT NULL', IN_LIST, {'err': 1, 't': 1}, {'t': 1}),
     ('sql:ANY(.r[*].log[json].err IS NOT NULL)', IN_LIST, {'err': 1, 't': 1}, {'t': 1}),
@@ -65,6 +67,9 @@ IN_MEMBERS = [
     ('.motor.err', {'motor': {'err': 1}}, {'motor': 'unavailable'}, {'motor': {'t': 1}}),
     ('.error.code', {'error': {'code': 5}}, {'error': 'timeout'}, {'error': None}),
     ('.faults[*]', {'faults': [1]}, 'unavailable', {'faults': []}),
+    ('.faults[*]', {'faults': [1]}, {'faults': 'E42'}, {'faults': ''}),
+    ('.faults[*]', {'faults': [1]}, {'faults': {'code': 42}}, {'faults': {}}),
+    ('.l[*].err', {'l': [{'err': 1}]}, {'l': [float('nan')]}, {'l': [None]}),
     ('.l[*].err', {'l': [{'err': 1}]}, {'l': 'unavailable'}, {'l': [{'t': 1}]}),
     ('.l[*].err', {'l': [{'err': 1}]}, {'l': ['unavailable']}, {'l': ['ok']}),
     ('.l[*].err', {'l': [{'err': 1}]}, {'l': ['offline', 'nan']}, {'l': ['offline', {'err': None}]}),
@@ -80,6 +85,15 @@ def test_only_a_report_shows_that_a_field_of_a_member_is_gone(member, path, faul
     site.say({'s': {'p': fault, 'count': 1}}, {'s': {'p': no_reading, 'count': 1}}, {'s': {'p': no_reading}})
     assert site.hear() == ['firing A']
     site.say({'s': {'p': healthy, 'count': 1}})
+    assert site.hear() == ['recovered A']
+
+
+@pytest.mark.parametrize('step', ['[]', '[*]'])
+def test_another_field_in_any_does_not_show_that_a_field_is_gone(step):
+    site = Site(f't/1?becomes&resolve&sql:ANY(.s{step}.motor.err IS NOT NULL AND .s{step}.m = 1)')
+    site.say({'s': [{'motor': {'err': 1}, 'm': 1}]}, {'s': [{'motor': 'unavailable', 'm': 1}]})
+    assert site.hear() == ['firing A']
+    site.say({'s': [{'motor': {'t': 1}, 'm': 1}]})
     assert site.hear() == ['recovered A']
 
 
