@@ -89,11 +89,17 @@ def test_only_a_report_shows_that_a_field_of_a_member_is_gone(member, path, faul
 
 
 @pytest.mark.parametrize('step', ['[]', '[*]'])
-def test_another_field_in_any_does_not_show_that_a_field_is_gone(step):
-    site = Site(f't/1?becomes&resolve&sql:ANY(.s{step}.motor.err IS NOT NULL AND .s{step}.m = 1)')
-    site.say({'s': [{'motor': {'err': 1}, 'm': 1}]}, {'s': [{'motor': 'unavailable', 'm': 1}]})
+def test_a_reading_in_one_field_of_any_resolves_beside_a_word(step):
+    site = Site(f't/1?becomes&resolve&sql:ANY(.s{step}.t > 30 AND .s{step}.ack.by IS NULL)')
+    site.say({'s': [{'t': 40, 'ack': 'unknown'}]}, {'s': [{'t': 20, 'ack': 'unknown'}]})
+    assert site.hear() == ['firing A', 'recovered A']
+
+
+def test_a_healthy_word_in_place_of_a_nested_list_can_be_named():
+    site = Site("t/1?becomes&resolve&sql:.s[*].errors[*] IS NOT NULL AND ANY(.s[*].errors <> 'none')")
+    site.say({'s': [{'errors': ['jam']}, {'errors': 'none'}]}, {'s': [{'errors': 'jam'}, {'errors': 'none'}]})
     assert site.hear() == ['firing A']
-    site.say({'s': [{'motor': {'t': 1}, 'm': 1}]})
+    site.say({'s': [{'errors': 'none'}, {'errors': 'none'}]})
     assert site.hear() == ['recovered A']
 
 
